@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.proto.v1.Parameter;
 import io.quorate.proto.v1.SettingsVersion;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +47,7 @@ class BackupSettingsTest {
         String command = BackupSettings.of(BEFORE)
                 .with(Map.of(BackupSettings.REPOSITORY, path), "shop")
                 .parameters()
-                .get("archive_command")
+                .getOrDefault("archive_command", "")
                 .replace("%%", "\0")
                 .replace("%p", "pg_wal/1")
                 .replace("\0", "%");
@@ -55,7 +56,7 @@ class BackupSettingsTest {
                 .redirectErrorStream(true)
                 .start();
         assertThat(shell.waitFor(10, TimeUnit.SECONDS)).isTrue();
-        assertThat(new String(shell.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8))
+        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                 .contains("--repo1-path=" + path + "\n", "archive-push\npg_wal/1\n");
     }
 }
