@@ -69,11 +69,11 @@ class BackupIT {
     }
 
     private static Set<Long> write(LocalCluster cluster) throws SQLException {
-        try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), "written")) {
+        InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), "written");
+        try (load) {
             cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > 100);
-            load.close();
-            return Set.copyOf(load.acknowledgements().ids());
         }
+        return Set.copyOf(load.acknowledgements().ids());
     }
 
     private static String backups(LocalCluster cluster) {
