@@ -1,5 +1,6 @@
 package io.quorate.client.cli;
 
+import io.quorate.client.HeadStart;
 import io.quorate.client.cli.invocation.AccessChoice;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Mistake;
@@ -19,15 +20,22 @@ public final class ClusterctlMain {
     /** Ends the process with one of {@link ExitCode}. */
     public static void main(String[] args) {
         Shell shell = Shell.ofProcess();
-        if (AccessChoice.mayBeNeeded(shell.environment(), args)) {
-            LeanTls.install();
-        } else {
-            PlaintextOnly.install();
-        }
+        prepare(AccessChoice.mayBeNeeded(shell.environment(), args));
         int status = run(shell, args);
         shell.out().flush();
         shell.err().flush();
         System.exit(status);
+    }
+
+    /** For the whole process, before its first connection. */
+    static void prepare(boolean isTls) {
+        HeadStart.forCalls(isTls);
+        if (isTls) {
+            LeanTls.install();
+            HeadStart.forKeys();
+        } else {
+            PlaintextOnly.install();
+        }
     }
 
     /**

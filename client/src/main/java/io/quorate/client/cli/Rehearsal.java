@@ -21,9 +21,12 @@ import io.quorate.proto.v1.Problem;
 import io.quorate.proto.v1.StatusSource;
 import io.quorate.proto.v1.SyncMember;
 import io.quorate.proto.v1.SyncReplication;
+import io.quorate.proto.v1.WalPosition;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.Provider;
 import java.util.List;
+import java.util.ServiceLoader;
 
 /**
  * Runs what is asked most often, with an agent of its own for the answers: the JVM records meanwhile which classes that takes
@@ -42,11 +45,17 @@ public final class Rehearsal {
      */
     public static void main(String[] args) throws IOException {
         Shell shell = Shell.ofProcess();
-        LeanTls.install();
+        ClusterctlMain.prepare(true);
+        loadProviders();
         int status = runWithTls(shell, Path.of(args[0]));
         // From here on this process knows no TLS.
         PlaintextOnly.install();
         System.exit(status == ExitCode.OK.number() ? run(shell) : status);
+    }
+
+    /** Java 17 makes one provider of cryptography after the other until it has the one for elliptic curves, in an order that differs between records. */
+    private static void loadProviders() {
+        ServiceLoader.load(Provider.class).forEach(provider -> {});
     }
 
     static int runWithTls(Shell shell, Path directory) throws IOException {
@@ -57,8 +66,19 @@ public final class Rehearsal {
     }
 
     static int run(Shell shell) throws IOException {
+        askFollower(shell);
         try (RehearsalAgent agent = new RehearsalAgent(cluster())) {
             return run(shell, agent.endpoint(), "none");
+        }
+    }
+
+    /** In a healthy cluster, too, the first answer is mostly one that no majority confirmed. Alone it is no success. */
+    private static void askFollower(Shell shell) throws IOException {
+        ClusterStatus partial = cluster().toBuilder()
+                .setSource(StatusSource.STATUS_SOURCE_PARTIAL)
+                .build();
+        try (RehearsalAgent agent = new RehearsalAgent(partial)) {
+            ClusterctlMain.run(shell, "status", "--timeout=60", "--access=none", "--endpoints=" + agent.endpoint());
         }
     }
 
@@ -86,7 +106,10 @@ public final class Rehearsal {
                         .setEpoch(1)
                         .setHolder("n1")
                         .addMembers(SyncMember.newBuilder().setNode("n2")))
-                .setLease(Lease.newBuilder().setHolder("n1").setEpoch(1))
+                .setLease(Lease.newBuilder()
+                        .setHolder("n1")
+                        .setEpoch(1)
+                        .setPosition(WalPosition.newBuilder().setLsn(1)))
                 .setLeaseRemainingMs(1)
                 .addMembers(member("n1", NodeRole.NODE_ROLE_PRIMARY, NodeState.NODE_STATE_RUNNING))
                 .addMembers(member("n2", NodeRole.NODE_ROLE_STANDBY, NodeState.NODE_STATE_STREAMING))
