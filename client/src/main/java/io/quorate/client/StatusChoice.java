@@ -11,16 +11,6 @@ import java.util.Set;
 
 /** Pure: one status out of the answers of many agents. */
 final class StatusChoice {
-    private static final Comparator<ClusterStatus> NEWEST =
-            Comparator.comparingLong(ClusterStatus::getRaftTerm).thenComparingLong(ClusterStatus::getEpoch);
-    // The log only grows: who knows of a later epoch knows more than who hears more nodes.
-    private static final Comparator<ClusterStatus> BEST_INFORMED = Comparator.comparingLong(ClusterStatus::getEpoch)
-            .thenComparingLong(ClusterStatus::getRaftTerm)
-            .thenComparingLong(StatusChoice::reachableMembers);
-    private static final Comparator<MemberStatus> FRESHEST = Comparator.comparing(MemberStatus::getReachable)
-            .thenComparing(MemberStatus::hasStatus)
-            .thenComparing(MemberStatus::getAgeMs, Comparator.reverseOrder());
-
     private StatusChoice() {}
 
     /**
@@ -32,7 +22,7 @@ final class StatusChoice {
     static ClusterStatus choose(List<ClusterStatus> answers) {
         return answers.stream()
                 .filter(answer -> answer.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
-                .max(NEWEST)
+                .max(StatusChoice::compareRecency)
                 .orElseGet(() -> merge(answers));
     }
 
@@ -58,8 +48,18 @@ final class StatusChoice {
         return told.build();
     }
 
+    /** Written out: what {@link Comparator} puts together is in no class record, and every status would wait for it. */
+    private static int compareRecency(ClusterStatus one, ClusterStatus other) {
+        int byTerm = Long.compare(one.getRaftTerm(), other.getRaftTerm());
+        return byTerm != 0 ? byTerm : Long.compare(one.getEpoch(), other.getEpoch());
+    }
+
     private static ClusterStatus merge(List<ClusterStatus> answers) {
-        ClusterStatus best = answers.stream().max(BEST_INFORMED).orElseThrow();
+        // The log only grows: who knows of a later epoch knows more than who hears more nodes.
+        Comparator<ClusterStatus> bestInformed = Comparator.comparingLong(ClusterStatus::getEpoch)
+                .thenComparingLong(ClusterStatus::getRaftTerm)
+                .thenComparingLong(StatusChoice::reachableMembers);
+        ClusterStatus best = answers.stream().max(bestInformed).orElseThrow();
         ClusterStatus.Builder merged =
                 best.toBuilder().setSource(StatusSource.STATUS_SOURCE_PARTIAL).clearMembers();
         for (MemberStatus member : best.getMembersList()) {
@@ -73,10 +73,13 @@ final class StatusChoice {
     /** The recorded member stays the best informed answer's; only what was heard of it is taken from others. */
     private static MemberStatus freshest(MemberStatus member, List<ClusterStatus> answers) {
         String name = member.getMember().getName();
+        Comparator<MemberStatus> freshest = Comparator.comparing(MemberStatus::getReachable)
+                .thenComparing(MemberStatus::hasStatus)
+                .thenComparing(MemberStatus::getAgeMs, Comparator.reverseOrder());
         return answers.stream()
                 .flatMap(answer -> answer.getMembersList().stream())
                 .filter(other -> other.getMember().getName().equals(name))
-                .max(FRESHEST)
+                .max(freshest)
                 .orElse(member)
                 .toBuilder()
                 .setMember(member.getMember())
