@@ -105,9 +105,9 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <!-- Annotations and empty archives: nothing in them runs, and every run of clusterctl opens each archive. -->
+        <!-- Annotations, empty archives and the messages of Google's own services: nothing in them runs, and every run of clusterctl opens each archive. -->
         <configuration>
-          <excludeArtifactIds>animal-sniffer-annotations,annotations,error_prone_annotations,grpc-context,j2objc-annotations,jspecify,jsr305,kotlin-stdlib-common,kotlin-stdlib-jdk7,kotlin-stdlib-jdk8,listenablefuture,okio</excludeArtifactIds>
+          <excludeArtifactIds>animal-sniffer-annotations,annotations,error_prone_annotations,grpc-context,j2objc-annotations,jspecify,jsr305,kotlin-stdlib-common,kotlin-stdlib-jdk7,kotlin-stdlib-jdk8,listenablefuture,okio,proto-google-common-protos</excludeArtifactIds>
         </configuration>
       </plugin>
     </plugins>
