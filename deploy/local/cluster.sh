@@ -9,7 +9,7 @@ cluster_name=local
 connect_seconds=5
 
 default_directory() {
-    if [[ $(id -u) -eq 0 ]]; then
+    if [[ $EUID -eq 0 ]]; then
         echo /var/lib/quorate-local
     else
         printf '%s\n' "${XDG_DATA_HOME:-${HOME:?HOME is not set: name the directory with --dir}/.local/share}/quorate/local"

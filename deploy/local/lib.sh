@@ -6,7 +6,7 @@ new_cluster_settings=/etc/postgresql-common/createcluster.conf
 service_policy=/usr/sbin/policy-rc.d
 project_root=$(cd "${BASH_SOURCE[0]%/*}/../.." && pwd)
 
-say() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; }
+say() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }
 
 die() {
     say "$*"

@@ -12,7 +12,8 @@ refuse() {
 read_java_version() {
     release=${java%/bin/java}/release
     if [ ! -r "$release" ]; then
-        release=$(dirname "$(dirname "$(readlink -f "$java")")")/release
+        release=$(readlink -f "$java")
+        release=${release%/*/*}/release
     fi
     java_version=
     if [ -r "$release" ]; then
