@@ -168,8 +168,13 @@ class LauncherTest {
                 .containsExactly(
                         "-XX:TieredStopAtLevel=1",
                         "-XX:CompileThresholdScaling=8",
+                        "-XX:CompileCommand=quiet",
+                        "-XX:CompileCommand=CompileThresholdScaling,sun.security.util.math.*::*,0.03",
+                        "-XX:CompileCommand=CompileThresholdScaling,java.lang.Math::*ultiplyHigh,0.03",
                         "-XX:+UseSerialGC",
                         "-XX:-UsePerfData",
+                        "-Dsun.reflect.inflationThreshold=1000",
+                        "-Djdk.reflect.useNativeAccessorOnly=true",
                         "-cp",
                         home + "/lib/client/*",
                         "io.quorate.client.cli.ClusterctlMain",

@@ -106,6 +106,20 @@ class OwnRecordTest {
     }
 
     @Test
+    void the_collector_is_one_that_takes_the_objects_in_a_record() throws IOException {
+        assertThat(status()).contains("-XX:+UseSerialGC");
+        assertThat(status()).contains("-XX:+UseG1GC").doesNotContain("-XX:+UseSerialGC");
+
+        environment.put("JAVA_TOOL_OPTIONS", "-XX:+UseSerialGC");
+        assertThat(status()).contains("SharedArchiveFile", "-XX:+UseSerialGC").doesNotContain("-XX:+UseG1GC");
+
+        environment.remove("JAVA_TOOL_OPTIONS");
+        Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"21.0.7\"\n");
+        status();
+        assertThat(status()).contains("SharedArchiveFile", "-XX:+UseSerialGC").doesNotContain("-XX:+UseG1GC");
+    }
+
+    @Test
     void of_several_first_uses_at_once_one_makes_the_record() throws IOException {
         String several = "for i in 1 2 3 4 5; do sh \"$1\" status & done; wait";
         String launcher = home.resolve("bin/clusterctl").toString();
