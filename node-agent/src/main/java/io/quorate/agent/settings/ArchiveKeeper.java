@@ -23,7 +23,12 @@ import org.slf4j.LoggerFactory;
 /** Looks after the WAL archive on a thread of its own, {@code archive}: the user's command may take its time. */
 public final class ArchiveKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveKeeper.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(10);
+    /** For what costs no session. */
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** So many intervals lie between two looks at a primary that has nothing new. */
+    private static final int QUIET_INTERVALS = 10;
+
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
     private final NodeId self;
@@ -36,6 +41,8 @@ public final class ArchiveKeeper implements AutoCloseable {
         return keeper;
     });
     private String lastFailure = "";
+    private Optional<Promotion> lookedAt = Optional.empty();
+    private int intervalsSince;
 
     private ArchiveKeeper(NodeId self, ClusterLog log, StatusBoard board, Journal journal) {
         this.self = self;
@@ -63,6 +70,9 @@ public final class ArchiveKeeper implements AutoCloseable {
         }
         try {
             if (primary.get().equals(self)) {
+                if (!isDue(state, archive)) {
+                    return;
+                }
                 for (String event : archive.look(state.history(), LIMIT)) {
                     journal.note(Note.of(state.lastEpoch(), event));
                 }
@@ -77,6 +87,16 @@ public final class ArchiveKeeper implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             tell(e);
         }
+    }
+
+    /** A new primary does not wait: until it has handed over, a restore to the latest state lacks rows, and nothing tells. */
+    private boolean isDue(ClusterState state, ServerArchive archive) {
+        if (++intervalsSince < QUIET_INTERVALS && lookedAt.equals(state.primary()) && !archive.isLookDue()) {
+            return false;
+        }
+        lookedAt = state.primary();
+        intervalsSince = 0;
+        return true;
     }
 
     /** What fails again and again is told once. */

@@ -29,10 +29,15 @@ public final class ArchiveSuccession {
     private final WalSegments wal;
     private final ArchiveMark mark;
 
-    /** On a primary, from when it has handed over what those before it had not archived. */
-    private Optional<InheritedFiles> inherited = Optional.empty();
+    /** On a primary, from its first look on, unless the archive was whole in its timeline by then. */
+    private Optional<Inheritance> inheritance = Optional.empty();
 
-    private Optional<Timeline> inheritedBy = Optional.empty();
+    /**
+     * @param heir the primary's timeline
+     * @param wal has been handed to the archiver
+     * @param hasHistories they have been, too
+     */
+    private record Inheritance(Timeline heir, FormerWal wal, InheritedFiles files, boolean hasHistories) {}
 
     public ArchiveSuccession(ServerContext on) {
         this.on = on;
@@ -47,7 +52,20 @@ public final class ArchiveSuccession {
 
     /** On a standby: the primary says so. */
     public void heard(WalPosition whole) throws IOException {
+        disinherit();
         mark.move(whole);
+    }
+
+    private void disinherit() {
+        inheritance.ifPresent(left -> left.files().close());
+        inheritance = Optional.empty();
+    }
+
+    /** Whether a look would hand history files over now. Until then a recovery to the latest timeline may end too early. Asks no server. */
+    public boolean isHandOverDue() {
+        return inheritance
+                .filter(left -> !left.hasHistories() && wal.isArchived(TimelineHistory.fileName(left.heir())))
+                .isPresent();
     }
 
     /**
@@ -56,53 +74,71 @@ public final class ArchiveSuccession {
      * @param promotions that are recorded
      * @return what was done, as sentences
      */
-    public List<String> look(ServerSession session, List<Promotion> promotions) throws IOException, SQLException {
+    public List<String> look(ServerSession session, List<Promotion> promotions)
+            throws IOException, SQLException, InterruptedException {
         List<Optional<String>> fed = session.row(QUESTION);
         Optional<String> segment = fed.get(1);
         if (segment.isEmpty() || fed.get(0).filter("t"::equals).isEmpty()) {
+            disinherit();
             return List.of();
         }
         Timeline own = WalSegments.timeline(segment.get());
         long bytes = WalSegments.bytes(session);
-        boolean isHandedOver = inheritedBy.equals(Optional.of(own));
+        PartialFile.passOverIfRefused(session, wal, on.writer());
         boolean isWhole =
                 own.number() == 1 || mark.read().map(WalPosition::timeline).equals(Optional.of(own));
-        if (!isWhole && !isHandedOver) {
-            // What this server has written itself goes first: it shows that the archive takes anything.
-            return wal.isArchived(TimelineHistory.fileName(own))
-                    ? handOver(session, own, promotions, bytes)
-                    : List.of();
-        }
-        List<String> there = inherited.isPresent() ? inherited.get().look(session) : List.of();
-        if (inherited.filter(files -> !files.isEmpty()).isEmpty()) {
+        List<String> told = isWhole ? List.of() : inherit(session, own, promotions, bytes);
+        if (isWhole
+                || inheritance
+                        .filter(left -> left.hasHistories() && left.files().isEmpty())
+                        .isPresent()) {
             advance(own, segment.get(), bytes);
         }
-        return there.isEmpty()
-                ? List.of()
-                : List.of("takes for archived what the archive refuses, while it takes other files: "
-                        + String.join(", ", there));
+        return told;
     }
 
-    private List<String> handOver(ServerSession session, Timeline own, List<Promotion> promotions, long bytes)
+    private List<String> inherit(ServerSession session, Timeline own, List<Promotion> promotions, long bytes)
+            throws IOException, SQLException, InterruptedException {
+        if (inheritance.filter(left -> left.heir().equals(own)).isEmpty()) {
+            disinherit();
+            inheritance = Optional.of(handOverWal(session, own, promotions, bytes));
+        }
+        Inheritance left = inheritance.orElseThrow();
+        if (left.hasHistories()) {
+            List<String> there = left.files().look(session);
+            return there.isEmpty()
+                    ? List.of()
+                    : List.of("takes for archived what the archive refuses, while it takes other files: "
+                            + String.join(", ", there));
+        }
+        // Its own goes first: it shows that the archive takes anything, and no placeholder is ever the newest there.
+        if (!isHandOverDue()) {
+            return List.of();
+        }
+        List<String> histories = histories(on.history().read(own), promotions);
+        left.files().handOver(session, histories);
+        inheritance = Optional.of(new Inheritance(own, left.wal(), left.files(), true));
+        return told(histories.size() + left.wal().segments().size(), left.wal().missingFrom());
+    }
+
+    /** At once, also while the archive is away: a checkpoint removes what is taken for archived. */
+    private Inheritance handOverWal(ServerSession session, Timeline own, List<Promotion> promotions, long bytes)
             throws IOException, SQLException {
         TimelineHistory history = on.history().read(own);
-        Optional<WalPosition> whole = mark.read();
+        Optional<WalPosition> whole = mark.read().map(former(history, promotions)::onOwnLine);
         FormerWal former = whole.isPresent() ? FormerWal.of(wal.names(), history, whole.get(), bytes) : FormerWal.NONE;
-        List<String> files = new ArrayList<>(histories(history, promotions));
-        files.addAll(former.segments());
-        InheritedFiles handed = new InheritedFiles(wal, on.writer());
-        if (!files.isEmpty()) {
-            handed.handOver(session, files);
-        }
-        inherited = Optional.of(handed);
-        inheritedBy = Optional.of(own);
-        return told(files, former.missingFrom());
+        InheritedFiles files = new InheritedFiles(on);
+        files.handOver(session, former.segments());
+        return new Inheritance(own, former, files, false);
+    }
+
+    private FormerHistories former(TimelineHistory own, List<Promotion> promotions) throws IOException {
+        return new FormerHistories(own, on.history().text(own.timeline()).orElse(""), promotions);
     }
 
     /** Names of those that the archive may lack; each has its content now. */
     private List<String> histories(TimelineHistory own, List<Promotion> promotions) throws IOException {
-        FormerHistories former =
-                new FormerHistories(own, on.history().text(own.timeline()).orElse(""), promotions);
+        FormerHistories former = former(own, promotions);
         Optional<Timeline> whole = mark.read().map(WalPosition::timeline);
         List<String> names = new ArrayList<>();
         for (long number = 2; number < own.timeline().number(); number++) {
@@ -144,10 +180,10 @@ public final class ArchiveSuccession {
         mark.move(new WalPosition(own, first));
     }
 
-    private static List<String> told(List<String> files, Optional<Lsn> missingFrom) {
+    private static List<String> told(int files, Optional<Lsn> missingFrom) {
         List<String> told = new ArrayList<>();
-        if (!files.isEmpty()) {
-            told.add("archives what the primaries before it may not have archived (files: " + files.size() + ")");
+        if (files > 0) {
+            told.add("archives what the primaries before it may not have archived (files: " + files + ")");
         }
         missingFrom.ifPresent(
                 lsn -> told.add(

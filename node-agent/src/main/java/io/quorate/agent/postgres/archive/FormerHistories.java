@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.archive;
 import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,6 +33,16 @@ final class FormerHistories {
                 && promotion(timeline).isEmpty()
                 && !promotions.isEmpty()
                 && timeline.isAfter(promotions.get(0).timeline());
+    }
+
+    /** What a mark on a timeline that was given up says of the primary's own past: nothing beyond the place where that one has branched off. */
+    WalPosition onOwnLine(WalPosition whole) {
+        return promotion(whole.timeline())
+                .filter(made ->
+                        !own.includes(made.timeline()) && made.timeline().isAfter(made.parentTimeline()))
+                .map(made -> onOwnLine(new WalPosition(
+                        made.parentTimeline(), whole.lsn().isAfter(made.forkLsn()) ? made.forkLsn() : whole.lsn())))
+                .orElse(whole);
     }
 
     private Optional<Promotion> promotion(Timeline timeline) {

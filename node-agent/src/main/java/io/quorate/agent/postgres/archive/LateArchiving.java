@@ -9,15 +9,18 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Archives on a standby what it had not archived when it was primary. PostgreSQL's archiver rests there, all other nodes take for archived what
- * they have received, and soon the files are removed: no base backup from before could be recovered past that gap.
+ * they have received, and soon the files are removed: no base backup from before could be recovered past that gap. What a rewind has removed
+ * ({@link RescuedWal}) is archived here, too, whatever the node is by then.
  */
 public final class LateArchiving {
     private static final String TOPIC = "late archiving";
@@ -31,16 +34,19 @@ public final class LateArchiving {
     /** With "always" the archiver does it; with "off" nobody wants it. The library is new in 15. */
     private static final String QUESTION =
             "SELECT current_setting('archive_mode') = 'on' AND pg_is_in_recovery(), current_setting('archive_command'),"
-                    + " COALESCE(current_setting('archive_library', true), '')";
+                    + " COALESCE(current_setting('archive_library', true), ''), current_setting('archive_mode') <> 'off'";
 
     private final ServerContext on;
-    private final WalSegments wal;
+    private final RescuedWal rescued;
     private Optional<Deadline> pause = Optional.empty();
 
     public LateArchiving(ServerContext on) {
         this.on = on;
-        this.wal = new WalSegments(on.files().data().resolve("pg_wal"));
+        this.rescued = new RescuedWal(on);
     }
+
+    /** A file that waits for the archive. */
+    private record Waiting(Path directory, String name, boolean isRescued) {}
 
     /**
      * Blocks while the user's command runs, a minute at most; what is left then is for the next look.
@@ -49,8 +55,8 @@ public final class LateArchiving {
      */
     public List<String> look(ServerSession session)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        List<String> waiting = wal.unarchived();
-        if (waiting.isEmpty() || !isWanted(session)) {
+        List<Waiting> waiting = waiting(session);
+        if (waiting.isEmpty()) {
             on.problems().report(TOPIC, List.of());
             return List.of();
         }
@@ -59,15 +65,15 @@ public final class LateArchiving {
         }
         Deadline deadline = Deadline.in(LIMIT);
         int done = 0;
-        for (String name : waiting) {
+        for (Waiting file : waiting) {
             // Meanwhile it may have become primary, and has an archiver again.
-            if (deadline.hasPassed() || !isWanted(session)) {
+            if (deadline.hasPassed() || !isWanted(session, file.isRescued())) {
                 break;
             }
-            Optional<String> obstacle = archive(session, name, deadline);
+            Optional<String> obstacle = archive(session, file, deadline);
             if (obstacle.isPresent()) {
                 pause = Optional.of(Deadline.in(PAUSE));
-                on.problems().report(TOPIC, List.of(problem(waiting.size() - done, name, obstacle.get())));
+                on.problems().report(TOPIC, List.of(problem(waiting.size() - done, file, obstacle.get())));
                 return told(done);
             }
             done++;
@@ -76,30 +82,66 @@ public final class LateArchiving {
         return told(done);
     }
 
-    private static boolean isWanted(ServerSession session) throws SQLException {
-        return session.row(QUESTION).get(0).filter("t"::equals).isPresent();
+    /** The rescued ones are the older ones. */
+    private List<Waiting> waiting(ServerSession session) throws IOException, SQLException {
+        rescued.release();
+        List<Waiting> waiting = new ArrayList<>();
+        Optional<Path> place = rescued.place();
+        if (place.isPresent()) {
+            waiting.addAll(waitingIn(place.get(), true, session));
+        }
+        waiting.addAll(waitingIn(on.files().wal(), false, session));
+        return waiting;
+    }
+
+    private static List<Waiting> waitingIn(Path directory, boolean isRescued, ServerSession session)
+            throws IOException, SQLException {
+        List<String> names = new WalSegments(directory).unarchived();
+        return names.isEmpty() || !isWanted(session, isRescued)
+                ? List.of()
+                : names.stream()
+                        .map(name -> new Waiting(directory, name, isRescued))
+                        .toList();
+    }
+
+    private static boolean isWanted(ServerSession session, boolean isRescued) throws SQLException {
+        return session.row(QUESTION).get(isRescued ? 3 : 0).filter("t"::equals).isPresent();
     }
 
     /** Its words may repeat a password of the command's, so they are not told. */
-    private Optional<String> archive(ServerSession session, String name, Deadline deadline)
+    private Optional<String> archive(ServerSession session, Waiting file, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<Optional<String>> settings = session.row(QUESTION);
         String command = settings.get(1).orElse("");
         if (!settings.get(2).orElse("").isEmpty() || command.isEmpty()) {
             return Optional.of("only an archive_command can be run for them on a standby, and there is none");
         }
-        ProgramRun run = on.programs().archive(commandFor(command, name), deadline);
-        if (!run.isSuccess() && (run.isTimedOut() || !hasBeenSeenTo(session, name))) {
+        String name = file.name();
+        Path path = file.directory().resolve(name);
+        ProgramRun run = on.programs().archive(ArchiveCommand.of(command, path.toString(), name), deadline);
+        if (!run.isSuccess() && (run.isTimedOut() || !isNeedless(session, name, command, run.exitCode()))) {
             return Optional.of("archive_command "
                     + (run.isTimedOut() ? "does not end with " : "ends with code " + run.exitCode() + " for ") + name);
         }
-        wal.archived(name);
+        WalSegments segments = new WalSegments(file.directory());
+        if (file.isRescued()) {
+            Files.delete(path);
+            segments.forget(name);
+        } else {
+            segments.archived(name);
+        }
         return Optional.empty();
     }
 
-    private String commandFor(String command, String name) {
-        Path file = on.files().data().resolve("pg_wal").resolve(name);
-        return ArchiveCommand.of(command, file.toString(), name);
+    /** Of a file for which the command has failed. */
+    private boolean isNeedless(ServerSession session, String name, String command, int exitCode)
+            throws IOException, SQLException {
+        if (name.endsWith(PartialFile.SUFFIX)) {
+            return true;
+        }
+        return ArchiveCommand.tellsWhatItHas(command)
+                ? ArchiveCommand.saysThatItHas(command, exitCode)
+                : hasBeenSeenTo(session, name);
     }
 
     /** The primary after this one has, and many an archive refuses a file that it has. */
@@ -118,11 +160,14 @@ public final class LateArchiving {
                 && mark.get().lsn().isAfter(WalSegments.start(name, bytes));
     }
 
-    private static String problem(int count, String name, String obstacle) {
+    private static String problem(int count, Waiting first, String obstacle) {
         return "what this node had not archived when it was primary is in no archive (files: " + count
                 + ", the first is "
-                + name + "), and a recovery from an earlier base backup ends there: " + obstacle
-                + "; it is tried again every minute, and wal_keep_size says for how long the files are kept";
+                + first.name() + "), and a recovery from an earlier base backup ends there: " + obstacle
+                + "; it is tried again every minute, and "
+                + (first.isRescued()
+                        ? "the files wait in " + first.directory()
+                        : "wal_keep_size says for how long the files are kept");
     }
 
     private static List<String> told(int done) {

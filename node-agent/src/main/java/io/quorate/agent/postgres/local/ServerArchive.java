@@ -39,6 +39,11 @@ public final class ServerArchive {
         succession.heard(whole);
     }
 
+    /** Whether the next {@link #look} should not wait for its time. Asks no server. */
+    public boolean isLookDue() {
+        return succession.isHandOverDue();
+    }
+
     /**
      * On the primary: sees to what those before it had not archived. Does nothing to a server that lets no session begin.
      *
@@ -63,6 +68,9 @@ public final class ServerArchive {
             return done;
         } catch (SQLException e) {
             throw new IOException("the WAL archive cannot be looked after: " + e.getMessage(), e);
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+            return List.of();
         }
     }
 }

@@ -209,7 +209,7 @@ final class DivergentWal {
         return isFirst ? new TimelineHistory(timeline, List.of()) : on.history().read(timeline);
     }
 
-    private static TimelineHistory historyOfUpstream(ServerSession upstream) throws SQLException {
+    static TimelineHistory historyOfUpstream(ServerSession upstream) throws SQLException {
         String number = upstream.text("SELECT left(pg_walfile_name(pg_current_wal_insert_lsn()), 8)");
         Timeline timeline = new Timeline(Long.parseLong(number, 16));
         if (timeline.number() == 1) {

@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.postgres.access.UpstreamRefusal;
 import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
@@ -228,6 +229,7 @@ public final class RewindRun {
         try (ServerSession session = on.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
             Optional<Divergence> kept = new DivergentWal(on).keepAside(upstream, session, before, deadline);
             RewindRoom.require(on, session);
+            new RescuedWal(on).hold(DivergentWal.historyOfUpstream(session), WalSegments.bytes(session), deadline);
             return kept;
         }
     }
@@ -268,6 +270,7 @@ public final class RewindRun {
                         deadline);
         on.rejoin().reached(Boundary.PROGRAM_ENDED);
         on.fence().restore();
+        new RescuedWal(on).keepRemoved();
         on.rejoin().reached(Boundary.FENCE_RESTORED);
         new ManagedFiles(on).cleanAutoConfig(on.files().data());
         boolean isWholeOutput =

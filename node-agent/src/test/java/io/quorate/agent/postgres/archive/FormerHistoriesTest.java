@@ -8,6 +8,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +37,16 @@ class FormerHistoriesTest {
     void that_of_an_ancestor_is_the_one_that_postgresql_wrote() {
         assertThat(histories.ofAncestor(new Timeline(2))).contains(OF_2);
         assertThat(histories.ofAncestor(new Timeline(4))).isEmpty();
+    }
+
+    @Test
+    void a_mark_on_a_timeline_that_was_given_up_counts_up_to_where_that_one_began() {
+        assertThat(histories.onOwnLine(at(4, "0/9000000"))).isEqualTo(at(2, "0/4000000"));
+        assertThat(histories.onOwnLine(at(2, "0/4800000"))).isEqualTo(at(2, "0/4800000"));
+    }
+
+    private static WalPosition at(long timeline, String lsn) {
+        return new WalPosition(new Timeline(timeline), Lsn.parse(lsn));
     }
 
     @Test

@@ -16,10 +16,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -164,6 +166,124 @@ class ArchiveSuccessionIT {
         awaitArchivedBeside(fed, end);
     }
 
+    /** The next one has removed it long ago: it took it for archived. */
+    @Test
+    void what_only_the_lost_primary_still_has_outlives_its_rewind_but_not_what_that_takes_back() throws Exception {
+        Path reachable = serveWithoutKeptWal();
+        List<String> waiting = writeSegments(a);
+        a.execute("CHECKPOINT");
+        awaitReplayed();
+        b.execute("CHECKPOINT");
+        b.done(b.server().stopFast(LIMIT));
+        List<String> diverged = writeSegments(a);
+        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        b.done(b.server().startFenced(LIMIT));
+        promote(b, 5);
+        assertThat(segmentsOf(b)).as("what b has").doesNotContainAnyElementsOf(waiting);
+
+        a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+        assertThat(segmentsOf(a)).as("what a recovery reads").doesNotContainAnyElementsOf(waiting);
+        a.restartAgent();
+        Files.createFile(reachable);
+        a.server().upkeep().look(false, LIMIT);
+
+        assertThat(files(archive)).containsAll(waiting).doesNotContainAnyElementsOf(diverged);
+        try (Stream<Path> left = Files.walk(a.settings().state().resolve("unarchived"))) {
+            assertThat(left.filter(Files::isRegularFile)).isEmpty();
+        }
+    }
+
+    @Test
+    void the_next_primary_keeps_what_it_has_inherited_for_as_long_as_the_archive_is_away() throws Exception {
+        Path reachable = serveWithoutKeptWal();
+        WalPosition whole = new WalPosition(
+                new Timeline(2),
+                Lsn.parse(a.query("SELECT pg_current_wal_lsn()::text").get(0)));
+        List<String> waiting = writeSegments(a);
+        awaitReplayed();
+        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        Files.writeString(b.settings().userConfig(), "wal_keep_size = 128MB\n", StandardOpenOption.APPEND);
+        b.execute("SELECT pg_reload_conf()");
+        promote(b, 5);
+        ServerArchive fed = b.server().upkeep().archive();
+        fed.heard(whole);
+
+        assertThat(look(fed)).isEmpty();
+        b.execute("SELECT pg_drop_replication_slot(slot_name)::text FROM pg_replication_slots");
+        writeSegments(b);
+        writeSegments(b);
+        writeSegments(b);
+        b.execute("CHECKPOINT");
+        Files.createFile(reachable);
+
+        awaitArchivedBeside(fed, writeSegments(b).get(0));
+        assertThat(files(archive)).containsAll(waiting);
+    }
+
+    /** A node that was lost right after its promotion has left the same timeline in the same segment. */
+    @Test
+    void the_archiver_is_not_held_up_by_a_partial_file_that_the_archive_has_from_another_promotion() throws Exception {
+        WalPosition whole = serveAndBackUp("case %%f in 00000002*.partial) false;; *) cp %%p %1$s/%%f;; esac");
+        loseWithWalThatIsNotArchived();
+        promote(b, 5);
+        ServerArchive fed = b.server().upkeep().archive();
+        fed.heard(whole);
+
+        awaitArchivedBeside(fed, writeSegments(b).get(0));
+    }
+
+    /** Two outages, or a repository with room for small files only. The script ends as pgBackRest does then. */
+    @Test
+    void what_pgbackrest_fails_with_again_and_again_is_not_taken_for_archived() throws Exception {
+        Path failing = servers.root().resolve("failing");
+        Path script = Files.writeString(
+                servers.root().resolve("pgbackrest"),
+                "#!/bin/sh\ngrep -qsx \"${2##*/}\" " + failing + " && exit 104\ncp \"$2\" " + archive + "\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+        WalPosition whole = serveAndBackUp(script + " archive-push %%p");
+        loseWithWalThatIsNotArchived();
+        String lost = unarchivedOf(a).get(0);
+        Files.writeString(failing, lost + "\n");
+        promote(b, 5);
+        ServerArchive fed = b.server().upkeep().archive();
+        fed.heard(whole);
+
+        awaitBeside(
+                fed, () -> isWholeIn(5, fed) || b.server().problems().toString().contains(lost));
+        assertThat(isWholeIn(5, fed)).as("the archive is taken for whole").isFalse();
+
+        Files.delete(failing);
+        b.execute("SELECT pg_reload_conf()");
+        awaitBeside(fed, () -> isWholeIn(5, fed));
+        assertThat(files(archive)).contains(lost);
+        assertThat(b.server().problems()).noneMatch(problem -> problem.contains(lost));
+    }
+
+    /** The archive is away afterwards, until there is the file that is returned. */
+    private Path serveWithoutKeptWal() throws IOException {
+        Files.writeString(a.settings().userConfig(), "wal_keep_size = 0\n");
+        Files.writeString(b.settings().userConfig(), "wal_keep_size = 0\n");
+        Path reachable = Files.createFile(servers.root().resolve("reachable"));
+        serveAndBackUp("test -e " + reachable + " && cp %%p %1$s/%%f");
+        Files.delete(reachable);
+        return reachable;
+    }
+
+    /** Returns their names. */
+    private static List<String> writeSegments(TestServer primary) {
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            primary.execute("INSERT INTO t VALUES (0)");
+            names.addAll(primary.query("SELECT pg_walfile_name(pg_switch_wal())"));
+        }
+        primary.execute("INSERT INTO t VALUES (0)");
+        return names;
+    }
+
+    private static List<String> segmentsOf(TestServer node) throws IOException {
+        return new WalSegments(node.settings().data().resolve("pg_wal")).names();
+    }
+
     private WalPosition serveAndBackUp(String command) throws IOException {
         archiveBy(a, command);
         archiveBy(b, command);
@@ -175,12 +295,17 @@ class ArchiveSuccessionIT {
     }
 
     private void awaitArchivedBeside(ServerArchive fed, String end) {
+        awaitBeside(fed, () -> files(archive).contains(end));
+    }
+
+    /** While the agent looks after the archive. */
+    private void awaitBeside(ServerArchive fed, BooleanSupplier condition) {
         servers.await(
                 () -> {
                     List<String> unused = look(fed);
-                    return files(archive).contains(end);
+                    return condition.getAsBoolean();
                 },
-                () -> end + " is archived: " + files(archive));
+                () -> "the archive goes on: " + fed.mark() + ", " + files(archive));
     }
 
     private static List<String> unarchivedOf(TestServer node) throws IOException {
@@ -272,12 +397,16 @@ class ArchiveSuccessionIT {
         a.execute("INSERT INTO filler VALUES (1)");
         a.execute("SELECT pg_switch_wal()");
         a.execute("INSERT INTO filler VALUES (1)");
+        awaitReplayed();
+        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+    }
+
+    private void awaitReplayed() {
         String end = a.query("SELECT pg_current_wal_flush_lsn()::text").get(0);
         servers.await(
                 () -> b.query("SELECT (pg_last_wal_replay_lsn() >= '" + end + "')::text")
                         .contains("true"),
                 () -> "b has all of it");
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
     }
 
     /** As the manual of PostgreSQL says, once the copy is one as any other. */
