@@ -1,0 +1,216 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The primary is lost and moved again and again under a client that inserts, also while it makes a backup. Then pgBackRest restores what the
+ * client was told, at any time. The faults and the times are drawn by {@code -Dseed=}, which is printed.
+ */
+@Tag("slow")
+class ArchiveFaultsIT {
+    private static final int FAULTS = Integer.getInteger("archive.faults", 20);
+    private static final int TIMES = 5;
+    private static final String TABLE = "written";
+
+    /** Between two faults: from a primary that is hardly there to one that has looked after the archive. */
+    private static final int MOST_ROWS = 600;
+
+    private final long seed = Long.getLong("seed", 1);
+    private final Random draws = Rounds.draws(Math.toIntExact(seed));
+    private final ConcurrentLinkedQueue<Moment> moments = new ConcurrentLinkedQueue<>();
+
+    private enum Fault {
+        HOST_KILLED,
+        POSTGRES_KILLED,
+        AGENT_KILLED,
+        AGENT_KILLED_AND_BACK_AT_ONCE,
+        SWITCHOVER
+    }
+
+    /** The wall clock, read between two readings of the clock by which answers are noted. */
+    private record Moment(long before, Instant time, long after) {
+        static Moment now() {
+            return new Moment(System.nanoTime(), Instant.now(), System.nanoTime());
+        }
+    }
+
+    @Test
+    void after_many_faults_a_restore_to_any_time_has_what_the_client_was_told() throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.up(3, BackupRepository.LONG_LEASE);
+                BackupRepository backups = new BackupRepository(cluster)) {
+            backups.turnOn();
+            String first = backups.labels().get(0);
+            // pgBackRest takes only a backup that has ended in an earlier second than the target.
+            Instant earliest = Instant.now().plusSeconds(1);
+            List<Answer> answers = writeThroughFaults(cluster, backups);
+            backups.awaitArchived();
+            NavigableSet<Long> all = BackupRepository.numbers(backups.sql("SELECT id FROM " + TABLE));
+            assertThat(answers).as("on the primary, seed " + seed).allMatch(answer -> all.contains(answer.id()));
+
+            // From the first backup: a later one would hide a gap before it.
+            assertLatest(backups, first, all);
+            for (Moment moment : drawTimes(earliest)) {
+                assertTime(backups, moment, answers, all);
+            }
+
+            backups.backUp();
+            List<String> labels = backups.labels();
+            assertLatest(backups, labels.get(labels.size() - 1), all);
+        }
+    }
+
+    private List<Answer> writeThroughFaults(LocalCluster cluster, BackupRepository backups) throws SQLException {
+        InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), TABLE);
+        try (load) {
+            List<Fault> faults = new ArrayList<>(IntStream.range(0, FAULTS)
+                    .mapToObj(number -> Fault.values()[number % Fault.values().length])
+                    .toList());
+            Collections.shuffle(faults, draws);
+            int inBackups = 0;
+            for (int round = 0; round < faults.size(); round++) {
+                awaitRows(cluster, load, 1 + draws.nextInt(MOST_ROWS));
+                if (draws.nextBoolean()) {
+                    // A segment that the archiver may not have taken when the fault comes.
+                    backups.sql("SELECT pg_switch_wal()");
+                }
+                if (round % 4 == 1) {
+                    inBackups += causeInBackup(faults.get(round), cluster, backups, load) ? 1 : 0;
+                } else {
+                    cause(faults.get(round), cluster, load, () -> {});
+                }
+            }
+            assertThat(inBackups).as("faults that have met a backup").isPositive();
+            // A recovery knows that it has reached its time by a commit after it.
+            int before = load.count();
+            cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > before + 1);
+            tell(load.count() + " rows were acknowledged; " + inBackups + " faults have met a backup");
+        }
+        return load.acknowledgements().all();
+    }
+
+    /** The copying stands still until the fault has come. Returns whether it was met: the backup may have been quicker. */
+    private boolean causeInBackup(Fault fault, LocalCluster cluster, BackupRepository backups, InsertLoad load) {
+        CompletableFuture<ProgramRun> backup = CompletableFuture.supplyAsync(backups::tryBackUp);
+        AtomicReference<Long> stopped = new AtomicReference<>();
+        Awaitility.await("a backup copies files")
+                .atMost(LocalCluster.STANDS)
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> {
+                    backups.copier()
+                            .filter(pid -> NodeProcesses.signal("STOP", pid))
+                            .ifPresent(stopped::set);
+                    return stopped.get() != null || backup.isDone();
+                });
+        Optional<Long> copier = Optional.ofNullable(stopped.get());
+        if (copier.isEmpty()) {
+            ProgramRun undisturbed = backup.join();
+            assertThat(undisturbed.exitCode()).as(undisturbed::output).isZero();
+        }
+        cause(fault, cluster, load, () -> copier.ifPresent(pid -> NodeProcesses.signal("CONT", pid)));
+        tell("the backup meanwhile: " + backup.join().output().lines().reduce("", (earlier, later) -> later));
+        backups.awaitNoBackup();
+        return copier.isPresent();
+    }
+
+    /** Returns when the cluster is whole again. */
+    private void cause(Fault fault, LocalCluster cluster, InsertLoad load, Runnable atOnce) {
+        ClusterStatus before = cluster.awaitWhole(LocalCluster.STANDS);
+        String primary = before.primary().orElseThrow();
+        try {
+            switch (fault) {
+                case HOST_KILLED -> cluster.crash(primary, "host");
+                case POSTGRES_KILLED -> cluster.crash(primary, "postgres");
+                case AGENT_KILLED -> cluster.crash(primary, "agent");
+                case AGENT_KILLED_AND_BACK_AT_ONCE -> cluster.succeed("crash", primary, "agent", "--restart");
+                case SWITCHOVER -> cluster.succeed("clusterctl", "--timeout=120", "switchover", "--yes");
+            }
+        } finally {
+            atOnce.run();
+        }
+        if (fault != Fault.AGENT_KILLED_AND_BACK_AT_ONCE) {
+            awaitNoting(
+                    cluster,
+                    "a later epoch acknowledges a row",
+                    () -> load.acknowledgements().all().stream().anyMatch(answer -> answer.epoch() > before.epoch()));
+        }
+        cluster.start(primary);
+        awaitNoting(cluster, "the cluster is whole", () -> cluster.status().isWhole(2));
+        tell(fault + " on " + primary + " in epoch " + before.epoch());
+    }
+
+    private void awaitRows(LocalCluster cluster, InsertLoad load, int rows) {
+        int before = load.count();
+        awaitNoting(cluster, "the client writes", () -> load.count() >= before + rows);
+        cluster.awaitWhole(LocalCluster.STANDS);
+    }
+
+    /** Notes moments to which a restore may go, those without a primary too. */
+    private void awaitNoting(LocalCluster cluster, String what, BooleanSupplier condition) {
+        cluster.awaitThat(what + ", seed " + seed, LocalCluster.STANDS, () -> {
+            moments.add(Moment.now());
+            return condition.getAsBoolean();
+        });
+    }
+
+    private List<Moment> drawTimes(Instant earliest) {
+        List<Moment> possible =
+                moments.stream().filter(each -> each.time().isAfter(earliest)).toList();
+        return draws.doubles(TIMES)
+                .mapToObj(share -> possible.get((int) (share * possible.size())))
+                .toList();
+    }
+
+    private void assertLatest(BackupRepository backups, String label, NavigableSet<Long> all) throws IOException {
+        NavigableSet<Long> restored = backups.restoredIds(TABLE, List.of("--archive-mode=off", "--set=" + label));
+        tell("latest from " + label + ": " + restored.size() + " rows of " + all.size());
+        assertThat(restored.equals(all))
+                .as("latest from %s has %d rows of %d, seed %d", label, restored.size(), all.size(), seed)
+                .isTrue();
+    }
+
+    /** A row that was under way then, or whose answer was lost, may be there or not: but as on the primary, and without a hole. */
+    private void assertTime(BackupRepository backups, Moment moment, List<Answer> answers, NavigableSet<Long> all)
+            throws IOException {
+        NavigableSet<Long> restored = backups.restoredIds(TABLE, BackupRepository.to(moment.time()));
+        long lastBefore = answers.stream()
+                .filter(answer -> answer.at() - moment.before() < 0)
+                .mapToLong(Answer::id)
+                .max()
+                .orElseThrow();
+        long firstAfter = answers.stream()
+                .filter(answer -> answer.begun() - moment.after() > 0)
+                .mapToLong(Answer::id)
+                .min()
+                .orElseThrow();
+        String what = moment.time() + ": " + restored.size() + " rows up to " + restored.last()
+                + "; acknowledged before: " + lastBefore + ", sent after: " + firstAfter;
+        tell(what);
+        assertThat(restored.last()).as(what + ", seed " + seed).isBetween(lastBefore, firstAfter - 1);
+        assertThat(restored.equals(all.headSet(restored.last(), true)))
+                .as(what + ", and the primary's up to there, seed " + seed)
+                .isTrue();
+    }
+
+    private void tell(String what) {
+        System.out.printf("seed %d: %s%n", seed, what);
+    }
+}
