@@ -62,6 +62,7 @@ members:
   cause: null
 switchover: null
 release: null
+backups: null
 problems:
 - node: "n3"
   what: "not reachable, last heard of 12.3 s ago"

@@ -162,7 +162,7 @@ public final class Agent implements AutoCloseable {
                 journal,
                 recoveryCalls(founding, log, loop),
                 new CheckCalls(config, log, local.watched()),
-                opened(new NodeOrders(self, loop, log, router, local)),
+                opened(new NodeOrders(self, loop, log, router, board, local)),
                 startKeepers(log, board, channels, journal),
                 new Newcomers(
                         config, founding.recovery().map(RecoveryOrder::text).orElse("")),

@@ -1,13 +1,14 @@
 package io.quorate.agent;
 
 import io.quorate.agent.api.ServerOrders;
+import io.quorate.agent.backup.BackupKeeper;
 import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.KnownBackups;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.UpgradeOrder;
-import io.quorate.agent.settings.BackupKeeper;
 import io.quorate.agent.upgrade.ServerUpgrade;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
@@ -23,9 +24,9 @@ final class NodeOrders implements ServerOrders, AutoCloseable {
     private final Optional<ServerUpgrade> upgrade;
     private final BackupKeeper backups;
 
-    NodeOrders(NodeId self, AgentLoop loop, ClusterLog log, Proposals proposals, LocalServer local) {
+    NodeOrders(NodeId self, AgentLoop loop, ClusterLog log, Proposals proposals, StatusBoard board, LocalServer local) {
         this.loop = loop;
-        this.backups = BackupKeeper.start(self, log, local.backups());
+        this.backups = BackupKeeper.start(self, log, board, local.backups());
         this.upgrade =
                 local.server().upgrade().map(port -> new ServerUpgrade(self, log, proposals, port, loop::restart));
     }
@@ -48,7 +49,7 @@ final class NodeOrders implements ServerOrders, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<ActionResult<String>> backUp(String type, Consumer<String> phases) {
+    public CompletableFuture<ActionResult<String>> backUp(Optional<String> type, Consumer<String> phases) {
         return backups.backUp(type, phases);
     }
 

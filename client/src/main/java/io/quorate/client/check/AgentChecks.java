@@ -2,6 +2,7 @@ package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Figure;
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.client.view.BackupState;
 import io.quorate.proto.v1.ArchiverFigures;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
@@ -84,7 +85,7 @@ final class AgentChecks {
         return slots.stream().map(SlotFigures::getName).collect(Collectors.joining(", "));
     }
 
-    static Judgement archive(CheckNodeReply reply, Thresholds thresholds) {
+    static Judgement archive(ClusterStatus status, CheckNodeReply reply, Thresholds thresholds) {
         return withServer(reply, told -> {
             if (!told.getServer().hasArchiver()) {
                 return unknown(told, "server");
@@ -93,7 +94,20 @@ final class AgentChecks {
             if (!archiver.getEnabled()) {
                 return Judgement.ok("archives nothing");
             }
-            String waiting = archiver.getReady() + " segments wait for the archiver";
+            boolean isPrimary = told.getNode().equals(status.getPrimary());
+            String waiting = BackupState.archiveLag(status)
+                            .filter(bytes -> isPrimary)
+                            .map(bytes -> "the archive lacks " + Unit.BYTES.text(bytes) + "; ")
+                            .orElse("")
+                    + archiver.getReady() + " segments wait for the archiver";
+            if (isPrimary
+                    && !archiver.getFailing()
+                    && BackupState.of(status)
+                            .filter(state -> state.alarms().contains("archive_stuck"))
+                            .isPresent()) {
+                return Judgement.by(thresholds, archiver.getReady(), waiting + ", which hangs")
+                        .atLeast(Verdict.WARNING);
+            }
             return archiver.getFailing()
                     ? Judgement.by(
                                     thresholds,

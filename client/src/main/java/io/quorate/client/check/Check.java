@@ -15,6 +15,8 @@ public enum Check {
     SYNC(Source.CLUSTER),
     /** Automatic actions are on. */
     PAUSE(Source.CLUSTER),
+    /** Backups and dumps are made as their schedule says, and the last proof was passed. */
+    BACKUP(Source.CLUSTER),
     /** The node does what it does in a healthy cluster. */
     ROLE(Source.STATUS),
     /** WAL of the primary's that the standby has not received. */

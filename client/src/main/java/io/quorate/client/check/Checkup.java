@@ -48,12 +48,13 @@ public final class Checkup {
             case PRIMARY -> ClusterChecks.primary(status);
             case SYNC -> ClusterChecks.sync(status);
             case PAUSE -> ClusterChecks.pause(status);
+            case BACKUP -> ClusterChecks.backup(status);
             case ROLE -> StateChecks.role(status, member);
             case LAG -> StateChecks.lag(status, member, limits.of(check));
             case GUARD -> told(member, reply -> AgentChecks.guard(status, reply));
             case RAFT -> told(member, reply -> AgentChecks.raft(reply, logs(), limits.of(check)));
             case SLOTS -> told(member, reply -> AgentChecks.slots(reply, limits.of(check)));
-            case ARCHIVE -> told(member, reply -> AgentChecks.archive(reply, limits.of(check)));
+            case ARCHIVE -> told(member, reply -> AgentChecks.archive(status, reply, limits.of(check)));
             case DISK -> told(member, reply -> AgentChecks.disk(reply, limits.of(check)));
             case CLOCK ->
                 told(

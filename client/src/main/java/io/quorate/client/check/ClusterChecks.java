@@ -1,16 +1,20 @@
 package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.client.view.BackupState;
 import io.quorate.client.view.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.MemberKind;
 import io.quorate.proto.v1.StatusSource;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Checks with one answer for all nodes. What no majority has confirmed is not known, except that there is none. */
 final class ClusterChecks {
     private static final Judgement UNCONFIRMED = Judgement.unknown("no majority of the voters answers");
+    private static final Set<String> NOT_RESTORABLE = Set.of("proof_failed", "backup_overdue", "repository_full");
 
     private ClusterChecks() {}
 
@@ -65,6 +69,27 @@ final class ClusterChecks {
             case KIND_RESUMING -> Judgement.warning("resuming: no automatic failover yet");
             case KIND_UNSPECIFIED, UNRECOGNIZED -> Judgement.unknown("whether the cluster is paused is not known");
         };
+    }
+
+    /** Not for the archive, which has a check of its own. */
+    static Judgement backup(ClusterStatus status) {
+        Optional<BackupState> told = BackupState.of(status);
+        if (told.isEmpty()) {
+            return isConfirmed(status) ? Judgement.ok("no backups") : UNCONFIRMED;
+        }
+        BackupState state = told.get();
+        List<String> alarms = state.alarms().stream()
+                .filter(alarm -> !alarm.equals("archive_stuck"))
+                .toList();
+        if (!alarms.isEmpty()) {
+            String text = String.join(", ", alarms).replace('_', ' ') + "; " + state.words();
+            return alarms.stream().anyMatch(NOT_RESTORABLE::contains)
+                    ? Judgement.critical(text)
+                    : Judgement.warning(text);
+        }
+        boolean isUnproved = state.areWanted()
+                && (state.backupAge().isEmpty() || state.proofAge().isEmpty());
+        return isUnproved ? Judgement.warning(state.words()) : Judgement.ok(state.words());
     }
 
     private static boolean isConfirmed(ClusterStatus status) {

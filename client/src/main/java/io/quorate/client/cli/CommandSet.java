@@ -22,6 +22,7 @@ import io.quorate.client.cli.server.ReinitCommand;
 import io.quorate.client.cli.server.ReloadCommand;
 import io.quorate.client.cli.server.RestartCommand;
 import io.quorate.client.cli.server.UpgradeServerCommand;
+import io.quorate.client.cli.settings.BackupDumpsCommand;
 import io.quorate.client.cli.settings.BackupSetupCommand;
 import io.quorate.client.cli.settings.SettingsCommand;
 import java.util.List;
@@ -80,7 +81,8 @@ final class CommandSet {
             case "restart" -> new RestartCommand(invocation);
             case "reinit" -> new ReinitCommand(invocation);
             case "upgrade-server" -> new UpgradeServerCommand(invocation);
-            case "backup" -> BackupCommand.of(invocation, new BackupSetupCommand(invocation));
+            case "backup" ->
+                BackupCommand.of(invocation, new BackupSetupCommand(invocation), new BackupDumpsCommand(invocation));
             case "restore" -> new RestoreCommand(invocation);
             case "pause" -> new PauseCommand(invocation);
             case "resume" -> new ResumeCommand(invocation);

@@ -1,11 +1,13 @@
 package io.quorate.client.render;
 
+import io.quorate.client.view.BackupState;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PauseState;
 import io.quorate.proto.v1.StatusSource;
 import io.quorate.proto.v1.Switchover;
 import io.quorate.proto.v1.SwitchoverKind;
+import java.util.Optional;
 
 /** The lines above the members: what holds for the cluster as a whole. */
 final class StatusHeader {
@@ -20,6 +22,10 @@ final class StatusHeader {
         lines.append(agreed(status)).append('\n');
         lines.append(new DurabilityText(style).render(status)).append('\n');
         lines.append(lease(status)).append('\n');
+        Optional<BackupState> backups = BackupState.of(status);
+        if (backups.isPresent()) {
+            lines.append(backups(backups.get()));
+        }
         if (Words.isPaused(status.getPause()).orElse(false)) {
             lines.append(pause(status.getPause())).append('\n');
         }
@@ -67,6 +73,12 @@ final class StatusHeader {
         }
         long remaining = status.getLeaseRemainingMs();
         return holder + (remaining > 0 ? Quantities.seconds(remaining) + " left" : "has run out");
+    }
+
+    private String backups(BackupState state) {
+        StringBuilder lines = new StringBuilder(state.alarms().isEmpty() ? state.words() : style.yellow(state.words()));
+        state.work().forEach(work -> lines.append('\n').append(work));
+        return lines.append('\n').toString();
     }
 
     private String pause(PauseState pause) {

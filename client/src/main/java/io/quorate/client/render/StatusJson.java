@@ -1,5 +1,6 @@
 package io.quorate.client.render;
 
+import io.quorate.client.view.BackupState;
 import io.quorate.client.view.MemberState;
 import io.quorate.client.view.MemberView;
 import io.quorate.client.view.ProblemList;
@@ -47,6 +48,7 @@ public final class StatusJson {
         });
         writeSwitchover(json, status);
         writeRelease(json, status);
+        writeBackups(json, BackupState.of(status));
         writeProblems(json, "problems", ProblemList.of(status));
         writeProblems(json, "notes", ProblemList.notesOf(status));
     }
@@ -138,6 +140,23 @@ public final class StatusJson {
             release.field("node", Words.orNull(status.getRelease().getHolder()));
             release.field("requested_by", Words.orNull(status.getRelease().getRequestedBy()));
             release.field("finished", status.getRelease().getIsFinished());
+        });
+    }
+
+    private static void writeBackups(JsonText json, Optional<BackupState> told) throws IOException {
+        if (told.isEmpty()) {
+            json.nothing("backups");
+            return;
+        }
+        BackupState state = told.get();
+        json.object("backups", backups -> {
+            backups.field("wanted", state.areWanted());
+            backups.number("backup_age_ms", state.backupAge());
+            backups.number("proof_age_ms", state.proofAge());
+            backups.number("dump_age_ms", state.dumpAge());
+            backups.number("archive_lag_bytes", state.archiveLag());
+            backups.texts("work", state.work());
+            backups.texts("alarms", state.alarms());
         });
     }
 

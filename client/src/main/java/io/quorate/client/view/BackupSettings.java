@@ -13,6 +13,10 @@ public record BackupSettings(SettingsDraft settings) {
     public static final String INCREMENTAL = "backup.incremental";
     public static final String PROOF = "backup.proof";
     public static final String KEEP = "backup.keep";
+    public static final String CONFIG = "backup.config";
+    public static final String FROM_STANDBY = "backup.from_standby";
+    /** Dumps need nothing but their own settings. */
+    public static final String DUMPS = "dump.";
 
     private static final String PREFIX = "backup.";
     private static final String ARCHIVE_MODE = "archive_mode";
@@ -21,7 +25,7 @@ public record BackupSettings(SettingsDraft settings) {
     private static final String ARCHIVE_TIMEOUT = "archive_timeout";
 
     private static final Map<String, String> USUAL =
-            Map.of(FULL, "0 1 * * 0", INCREMENTAL, "0 1 * * 1-6", PROOF, "0 4 * * 0", KEEP, "2");
+            Map.of(FULL, "0 1 * * 0", INCREMENTAL, "0 1 * * 1-6", PROOF, "0 4 * * 0");
 
     /** PostgreSQL starts archive_command in the data directory, an agent does not. */
     private static final String DATA = "\"${PGDATA:-$(pwd -P)}\"";
@@ -47,7 +51,9 @@ public record BackupSettings(SettingsDraft settings) {
 
     private static String archiveCommand(Map<String, String> parameters) {
         String repository = parameters.getOrDefault(REPOSITORY, "");
+        String config = parameters.getOrDefault(CONFIG, "");
         return "pgbackrest --stanza=" + quoted(parameters.getOrDefault(STANZA, ""))
+                + (config.isEmpty() ? "" : " --config=" + quoted(config))
                 + (repository.isEmpty() ? "" : " --repo1-path=" + quoted(repository))
                 + " --pg1-path=" + DATA + " archive-push \"%p\"";
     }
@@ -61,8 +67,26 @@ public record BackupSettings(SettingsDraft settings) {
 
     /** The archive stays on until somebody turns that off, too: without it all WAL of now is missing in the backups that there are. */
     public SettingsDraft off() {
+        return without(PREFIX);
+    }
+
+    /** @throws IllegalArgumentException if no directory is named, now or before */
+    public SettingsDraft withDumps(Map<String, String> wishes) {
         NavigableMap<String, String> changed = new TreeMap<>(settings.parameters());
-        changed.keySet().removeIf(name -> name.startsWith(PREFIX));
+        changed.putAll(wishes);
+        if (!changed.containsKey(DUMPS + "directory")) {
+            throw new IllegalArgumentException("--directory is missing: expected where the dumps go");
+        }
+        return draft(changed);
+    }
+
+    public SettingsDraft withoutDumps() {
+        return without(DUMPS);
+    }
+
+    private SettingsDraft without(String prefix) {
+        NavigableMap<String, String> changed = new TreeMap<>(settings.parameters());
+        changed.keySet().removeIf(name -> name.startsWith(prefix));
         return draft(changed);
     }
 

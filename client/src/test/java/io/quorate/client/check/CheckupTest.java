@@ -48,7 +48,7 @@ class CheckupTest {
                 .run(List.of(Check.values()), Optional.empty());
 
         assertThat(findings)
-                .hasSize(4 + 3 * 8)
+                .hasSize(5 + 3 * 8)
                 .allSatisfy(finding -> assertThat(finding.judgement().verdict())
                         .as(finding.toString())
                         .isEqualTo(OK));

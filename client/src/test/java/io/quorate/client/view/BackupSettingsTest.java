@@ -1,6 +1,7 @@
 package io.quorate.client.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.proto.v1.Parameter;
 import io.quorate.proto.v1.SettingsVersion;
@@ -26,7 +27,7 @@ class BackupSettingsTest {
                 .containsEntry("archive_mode", "on")
                 .containsEntry("archive_timeout", "60s")
                 .containsEntry("backup.stanza", "shop")
-                .containsEntry("backup.keep", "2");
+                .doesNotContainKey("backup.keep");
         assertThat(draft.hbaLines()).hasSize(1);
     }
 
@@ -38,6 +39,15 @@ class BackupSettingsTest {
         assertThat(new BackupSettings(again).off().parameters())
                 .containsEntry("archive_mode", "on")
                 .noneSatisfy((name, value) -> assertThat(name).startsWith("backup."));
+    }
+
+    @Test
+    void dumps_need_a_directory_and_no_archive() {
+        SettingsDraft draft = BackupSettings.of(BEFORE).withDumps(Map.of("dump.directory", "/srv/dumps"));
+        assertThat(draft.parameters()).containsOnlyKeys("work_mem", "dump.directory");
+        assertThat(new BackupSettings(draft).withoutDumps().parameters()).containsOnlyKeys("work_mem");
+        assertThatThrownBy(() -> BackupSettings.of(BEFORE).withDumps(Map.of("dump.keep_daily", "3")))
+                .hasMessageContaining("--directory");
     }
 
     /** The shell gets the path as it was typed, after PostgreSQL has put in the name of the file. */

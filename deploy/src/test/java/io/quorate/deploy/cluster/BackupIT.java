@@ -2,13 +2,13 @@ package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -39,11 +39,15 @@ class BackupIT {
             throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
             cluster.awaitWhole(LocalCluster.STANDS);
-            cluster.succeed("clusterctl", "backup", "setup", "--repository=" + repository);
+            String stanza = "--stanza=test-" + ProcessHandle.current().pid();
+            ProgramRun unmounted = cluster.run("clusterctl", "backup", "setup", "--repository=" + repository + "/none");
+            assertThat(unmounted.stderr()).contains(repository + "/none is no directory");
+            cluster.succeed("clusterctl", "backup", "setup", stanza, "--repository=" + repository);
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
-            cluster.succeed("clusterctl", "backup", "now");
             cluster.succeed("clusterctl", "backup", "verify");
-            assertThat(backups(cluster)).contains("\"proved\": \"2");
+            cluster.succeed("clusterctl", "backup", "dumps", "--directory=" + repository);
+            awaitStatus(cluster, "(?s).*last backup: \\d+ \\w+ ago, last proved backup: \\d+ \\w+ ago, last dump: .*");
+            cluster.succeed("clusterctl", "check", "backup", "archive");
 
             Set<Long> written = write(cluster);
             String before = sql(cluster, "SELECT now()");
@@ -51,21 +55,24 @@ class BackupIT {
             cluster.succeed("clusterctl", "switchover", "--yes");
             sql(cluster, "CREATE TABLE too_late ()");
 
+            ProgramRun trial = cluster.succeed("clusterctl", "restore", "--to=" + before, "--dry-run");
+            assertThat(trial.stderr()).contains("begins with the backup 2", "clients lose what was committed since");
             cluster.succeed("clusterctl", "restore", "--to=" + before, "--yes");
             assertThat(ids(cluster)).isEqualTo(written);
             assertThat(sql(cluster, "SELECT to_regclass('too_late') IS NULL")).isEqualTo("t");
             cluster.awaitWhole(CLONES);
-            cluster.succeed("clusterctl", "backup", "now");
-            assertThat(new ObjectMapper()
-                            .readTree(backups(cluster))
-                            .path("backups")
-                            .findValuesAsText("former"))
-                    .containsExactly("true", "false");
-
-            cluster.succeed("clusterctl", "upgrade-server", "--back", "--yes");
-            assertThat(sql(cluster, "SELECT to_regclass('too_late') IS NULL")).isEqualTo("f");
-            cluster.awaitWhole(CLONES);
+            cluster.awaitThat(
+                    "the restored data have a backup",
+                    CLONES,
+                    () -> former(cluster).equals(List.of("true", "false")));
         }
+    }
+
+    private static void awaitStatus(LocalCluster cluster, String pattern) {
+        cluster.awaitThat(
+                "the status is " + pattern,
+                CLONES,
+                () -> cluster.run("clusterctl", "status").stdout().matches(pattern));
     }
 
     private static Set<Long> write(LocalCluster cluster) throws SQLException {
@@ -76,8 +83,10 @@ class BackupIT {
         return Set.copyOf(load.acknowledgements().ids());
     }
 
-    private static String backups(LocalCluster cluster) {
-        return cluster.succeed("clusterctl", "backup", "list", "--output=json").stdout();
+    private static List<String> former(LocalCluster cluster) {
+        return cluster.succeed("clusterctl", "backup", "list", "--output=json")
+                .json()
+                .findValuesAsText("former");
     }
 
     private static Set<Long> ids(LocalCluster cluster) {

@@ -260,6 +260,12 @@ final class LocalCluster implements AutoCloseable {
         return runAgent(agentCommand(name, "stop"));
     }
 
+    /** {@code quorate-agent restore} with the file of a node that is down. */
+    ProgramRun restoreData(String name, String... options) {
+        return runAgent(Stream.concat(agentCommand(name, "restore").stream(), Stream.of(options))
+                .toList());
+    }
+
     private List<String> agentCommand(String name, String command) {
         Path agent = directory.resolve("dist/bin/quorate-agent");
         Path config = node(name).resolve("quorate-agent.yaml");

@@ -54,7 +54,7 @@ final class BackupCalls {
                     .setDatabaseBytes(backup.databaseBytes())
                     .setStoredBytes(backup.storedBytes())
                     .setDamaged(backup.isDamaged())
-                    .setFormer(!present.equals(Optional.of(backup.system()))));
+                    .setFormer(backup.isFormer() || !present.equals(Optional.of(backup.system()))));
         }
         return reply.build();
     }
@@ -73,7 +73,8 @@ final class BackupCalls {
             commands.noteOrder(request.getProve() ? "proves the newest backup" : "makes a backup", name);
             CompletableFuture<Void> unused = (request.getProve()
                             ? orders.prove(caller::tell)
-                            : orders.backUp(type, caller::tell))
+                            : orders.backUp(
+                                    request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), caller::tell))
                     .thenAccept(result -> {
                         if (result instanceof ActionResult.Done<String> done) {
                             caller.tell(done.value());

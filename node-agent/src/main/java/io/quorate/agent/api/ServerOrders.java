@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.KnownBackups;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.UpgradeOrder;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -32,8 +33,8 @@ public interface ServerOrders {
         return CompletableFuture.completedFuture(ActionResult.failed(NOTHING));
     }
 
-    /** Makes one. Done with what was made, for people. */
-    default CompletableFuture<ActionResult<String>> backUp(String type, Consumer<String> phases) {
+    /** Makes one; without a type only if one is due. Done with what was made, for people. */
+    default CompletableFuture<ActionResult<String>> backUp(Optional<String> type, Consumer<String> phases) {
         return CompletableFuture.completedFuture(ActionResult.failed(NOTHING));
     }
 

@@ -51,6 +51,12 @@ final class RestoreCommand implements Callable<Integer> {
     private @Nullable Path repository;
 
     @Option(
+            names = "--pgbackrest-config",
+            paramLabel = "FILE",
+            description = "pgBackRest's own file. Default: its usual one.")
+    private @Nullable Path ownFile;
+
+    @Option(
             names = "--to",
             paramLabel = "STATE",
             defaultValue = "latest",
@@ -94,6 +100,9 @@ final class RestoreCommand implements Callable<Integer> {
         if (repository != null) {
             plan.put("backup.repository", repository.toAbsolutePath().toString());
         }
+        if (ownFile != null) {
+            plan.put("backup.config", ownFile.toAbsolutePath().toString());
+        }
         try {
             return RestorePoint.of(BackupPlan.of(plan).orElseThrow(), state);
         } catch (IllegalArgumentException wrong) {
@@ -113,6 +122,9 @@ final class RestoreCommand implements Callable<Integer> {
         }
         if (repository != null) {
             same.addAll(List.of("--repository", repository.toAbsolutePath().toString()));
+        }
+        if (ownFile != null) {
+            same.addAll(List.of("--pgbackrest-config", ownFile.toAbsolutePath().toString()));
         }
         return same;
     }

@@ -1,6 +1,8 @@
 package io.quorate.agent.http;
 
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
@@ -30,6 +32,7 @@ final class Metrics {
         metrics.cluster();
         metrics.lease();
         metrics.server();
+        snapshot.status().ifPresent(metrics::backups);
         PatroniMetrics.add(snapshot, metrics.gauges);
         return metrics.gauges.text();
     }
@@ -101,6 +104,39 @@ final class Metrics {
                 snapshot.status()
                         .map(status -> status.problems().size()
                                 - status.remarks().notes().size()));
+    }
+
+    private void backups(NodeStatus own) {
+        add(
+                "quorate_archive_lag_bytes",
+                "WAL of this primary that the archive lacks.",
+                own.archived()
+                        .filter(mark -> snapshot.isPrimary())
+                        .flatMap(mark ->
+                                own.lsn().map(end -> end.isAfter(mark.lsn()) ? end.bytesSince(mark.lsn()) : 0)));
+        BackupReport report = own.remarks().backups();
+        if (report.equals(BackupReport.NONE)) {
+            return;
+        }
+        add(
+                "quorate_backup_age_seconds",
+                "Since the end of the newest backup.",
+                report.backupAge().map(Metrics::seconds));
+        add(
+                "quorate_backup_proof_age_seconds",
+                "Since this node has last proved a backup.",
+                report.proofAge().map(Metrics::seconds));
+        add(
+                "quorate_dump_age_seconds",
+                "Since the beginning of the newest dump.",
+                report.dumpAge().map(Metrics::seconds));
+        add("quorate_backup_repository_free_bytes", "Room in the directory of the backups.", report.repositoryFree());
+        for (BackupAlarm alarm : BackupAlarm.values()) {
+            add(
+                    "quorate_alarm_" + alarm.word(),
+                    "1 while this node tells that problem.",
+                    report.alarms().contains(alarm));
+        }
     }
 
     private void add(String name, String help, Number value) {

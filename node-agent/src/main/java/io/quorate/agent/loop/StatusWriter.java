@@ -109,7 +109,8 @@ final class StatusWriter {
                 cause(view, failure, ofServer),
                 problems(view, gaveBack, ofServer.problems()),
                 ofServer.notes(),
-                ofServer.restartWaits());
+                ofServer.restartWaits(),
+                ofServer.backups());
     }
 
     /** Its agent has left its server to an operator. */

@@ -12,12 +12,18 @@ import java.util.stream.Stream;
  * @param notes what harms nobody
  * @param restartWaits settings take effect with the server's next start
  */
-public record Remarks(Optional<String> cause, List<String> problems, List<String> notes, boolean restartWaits) {
+public record Remarks(
+        Optional<String> cause, List<String> problems, List<String> notes, boolean restartWaits, BackupReport backups) {
     public static final Remarks NONE = of(List.of());
 
     public Remarks {
         problems = List.copyOf(problems);
         notes = List.copyOf(notes);
+    }
+
+    /** Of a node that has nothing to say of backups. */
+    public Remarks(Optional<String> cause, List<String> problems, List<String> notes, boolean restartWaits) {
+        this(cause, problems, notes, restartWaits, BackupReport.NONE);
     }
 
     public static Remarks of(List<String> problems) {
@@ -27,7 +33,7 @@ public record Remarks(Optional<String> cause, List<String> problems, List<String
     /** The same with one problem more. */
     public Remarks and(String problem) {
         return new Remarks(
-                cause, Stream.concat(problems.stream(), Stream.of(problem)).toList(), notes, restartWaits);
+                cause, Stream.concat(problems.stream(), Stream.of(problem)).toList(), notes, restartWaits, backups);
     }
 
     /** All in one list, as agents tell it that know nothing else. */

@@ -1,5 +1,6 @@
 package io.quorate.agent.peer;
 
+import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeStatus;
@@ -67,6 +68,9 @@ public final class NodeStatusCodec {
                 .setRestartWaits(remarks.restartWaits())
                 .addAllNotes(remarks.notes().stream().limit(MAX_PROBLEMS).toList())
                 .addAllProblems(remarks.all().stream().limit(MAX_PROBLEMS).toList());
+        if (!remarks.backups().equals(BackupReport.NONE)) {
+            message.setBackups(BackupReportCodec.encode(remarks.backups()));
+        }
     }
 
     /** @throws CodecException naming the field, if the status holds anything that this version does not know */
@@ -159,7 +163,12 @@ public final class NodeStatusCodec {
                 .filter(text -> !text.equals(message.getCause()) && !notes.contains(text))
                 .limit(MAX_PROBLEMS)
                 .toList();
-        return new Remarks(text(message.getCause()), problems, notes, message.getRestartWaits());
+        return new Remarks(
+                text(message.getCause()),
+                problems,
+                notes,
+                message.getRestartWaits(),
+                BackupReportCodec.decode(message.getBackups()));
     }
 
     private static NodeId node(String field, String name) throws CodecException {

@@ -16,18 +16,22 @@ import java.util.function.Predicate;
  *
  * @param stanza pgBackRest's name for the cluster
  * @param repository directory that all nodes reach; empty where pgBackRest's own file says where the repository is
+ * @param config pgBackRest's own file on each node; empty for its usual one
  * @param full when to make a full backup
  * @param incremental when to make one of what has changed since the last
  * @param proof when to prove the newest one
- * @param keep how many full ones, with those that build on them
+ * @param keep how many full ones, with those that build on them; empty where nobody has said it
+ * @param isFromStandby pgBackRest's own file names the other nodes, and one of them is to be copied
  */
 public record BackupPlan(
         String stanza,
         Optional<String> repository,
+        Optional<String> config,
         Optional<Timetable> full,
         Optional<Timetable> incremental,
         Optional<Timetable> proof,
-        int keep) {
+        Optional<Integer> keep,
+        boolean isFromStandby) {
     public static final String PREFIX = "backup.";
     public static final String INCREMENTAL = "incr";
 
@@ -37,7 +41,10 @@ public record BackupPlan(
     private static final String INCREMENTALS = PREFIX + "incremental";
     private static final String PROOF = PREFIX + "proof";
     private static final String KEEP = PREFIX + "keep";
-    private static final List<String> NAMES = List.of(STANZA, REPOSITORY, FULL, INCREMENTALS, PROOF, KEEP);
+    private static final String CONFIG = PREFIX + "config";
+    private static final String FROM_STANDBY = PREFIX + "from_standby";
+    private static final List<String> NAMES =
+            List.of(STANZA, REPOSITORY, CONFIG, FULL, INCREMENTALS, PROOF, KEEP, FROM_STANDBY);
 
     private static final int USUAL_KEEP = 2;
 
@@ -56,10 +63,12 @@ public record BackupPlan(
                 .map(stanza -> new BackupPlan(
                         stanza,
                         Optional.ofNullable(parameters.get(REPOSITORY)),
+                        Optional.ofNullable(parameters.get(CONFIG)),
                         time(parameters, FULL),
                         time(parameters, INCREMENTALS),
                         time(parameters, PROOF),
-                        Integer.parseInt(parameters.getOrDefault(KEEP, String.valueOf(USUAL_KEEP)))));
+                        Optional.ofNullable(parameters.get(KEEP)).map(Integer::valueOf),
+                        "on".equals(parameters.get(FROM_STANDBY))));
     }
 
     private static Optional<Timetable> time(Map<String, String> parameters, String name) {
@@ -75,6 +84,8 @@ public record BackupPlan(
                 .forEach(name -> found.add(name + " is no setting of backups: expected one of " + NAMES));
         check(parameters, STANZA, "[A-Za-z0-9][A-Za-z0-9_.-]{0,63}", "letters, digits, '.', '-' and '_'", found);
         check(parameters, REPOSITORY, "/.*", "an absolute path", found);
+        check(parameters, CONFIG, "/.*", "an absolute path", found);
+        check(parameters, FROM_STANDBY, "on|off", "on or off", found);
         check(parameters, KEEP, "[1-9][0-9]{0,3}", "a number from 1 to 9999", found);
         for (String name : List.of(FULL, INCREMENTALS, PROOF)) {
             try {
@@ -117,6 +128,45 @@ public record BackupPlan(
         return times.flatMap(each -> each.lastUntil(now, zone))
                 .filter(last::isBefore)
                 .isPresent();
+    }
+
+    /** Whether these settings name the same stanza in the same repository. */
+    public boolean isKeptAsIn(Map<String, String> parameters) {
+        return stanza.equals(parameters.get(STANZA))
+                && repository.equals(Optional.ofNullable(parameters.get(REPOSITORY)))
+                && config.equals(Optional.ofNullable(parameters.get(CONFIG)));
+    }
+
+    /** What every call of pgBackRest is given, to find the backups. */
+    public List<String> whereabouts() {
+        List<String> options = new ArrayList<>(List.of("--stanza=" + stanza));
+        config.ifPresent(file -> options.add("--config=" + file));
+        repository.ifPresent(directory -> options.add("--repo1-path=" + directory));
+        return options;
+    }
+
+    /**
+     * How many full backups stay; empty where that is left to pgBackRest's own file. Backups of before Quorate go only when somebody says so.
+     *
+     * @param areAllOwn Quorate has made all that the repository has
+     */
+    public Optional<Integer> kept(boolean areAllOwn) {
+        boolean isOurs = areAllOwn && repository.isPresent() && config.isEmpty();
+        return keep.or(() -> isOurs ? Optional.of(USUAL_KEEP) : Optional.empty());
+    }
+
+    /**
+     * Whether the next backup may have old ones removed. Who looks for the right moment restores more than once, and each restore is followed by a
+     * full backup: those of before stay until the present data have enough of their own.
+     *
+     * @param all that the repository has before it
+     */
+    public boolean mayExpire(List<StoredBackup> all, String nextType) {
+        long own = all.stream()
+                .filter(backup -> backup.isFull() && !backup.isFormer())
+                .count();
+        long after = own == 0 || nextType.equals(StoredBackup.FULL) ? own + 1 : own;
+        return all.stream().noneMatch(StoredBackup::isFormer) || after >= Math.max(USUAL_KEEP, keep.orElse(0));
     }
 
     /** Whether a proof is due. */

@@ -15,6 +15,9 @@ public record KnownBackups(List<StoredBackup> all, Optional<Proof> proved) {
         all = List.copyOf(all);
     }
 
-    /** @param label of the backup that could be restored then */
-    public record Proof(String label, Instant at) {}
+    /**
+     * @param label of the backup that could be restored then
+     * @param system identifier of its database system, unsigned
+     */
+    public record Proof(String label, long system, Instant at) {}
 }

@@ -38,9 +38,19 @@ public record RestorePoint(BackupPlan plan, Optional<OffsetDateTime> time, Optio
         }
     }
 
-    /** The backup that it begins with; empty when none will do. */
-    public Optional<StoredBackup> source(List<StoredBackup> backups) {
+    public boolean isLatest() {
+        return time.isEmpty() && label.isEmpty();
+    }
+
+    /**
+     * The backup that it begins with; empty when none will do.
+     *
+     * @param present identifier of the cluster's database system; empty where there is no cluster yet. The latest state is one of that
+     */
+    public Optional<StoredBackup> source(List<StoredBackup> backups, Optional<Long> present) {
         return backups.stream()
+                .filter(backup ->
+                        !isLatest() || (!backup.isFormer() && present.orElse(backup.system()) == backup.system()))
                 .filter(backup -> label.map(backup.label()::equals).orElse(true))
                 .filter(backup -> time.map(wanted -> backup.end().isBefore(wanted.toInstant()))
                         .orElse(true))

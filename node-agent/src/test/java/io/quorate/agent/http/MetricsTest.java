@@ -2,14 +2,21 @@ package io.quorate.agent.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.LeaseReport;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MetricsTest {
@@ -69,6 +76,32 @@ class MetricsTest {
                 .contains("patroni_replica{name=\"node-b\",scope=\"orders\"} 1.0")
                 .contains("quorate_epoch{cluster=\"orders\",node=\"node-b\"} 1.0")
                 .contains("# TYPE quorate_epoch gauge");
+    }
+
+    @Test
+    void backups_and_the_archive_have_figures_that_the_manual_names() throws IOException {
+        BackupReport report = new BackupReport(
+                true,
+                Optional.of(Duration.ofHours(1)),
+                Optional.of(Duration.ofHours(7)),
+                Optional.of(Duration.ZERO),
+                Optional.of(5L),
+                List.of("backup: 10 % copied"),
+                Set.of(BackupAlarm.PROOF_FAILED));
+        NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.primary()
+                .says(NodeSnapshotBuilder.primaryStatus()
+                        .archived(new WalPosition(new Timeline(2), new Lsn(NodeSnapshotBuilder.END - 4096)))
+                        .remarks(new Remarks(Optional.empty(), List.of(), List.of(), false, report)));
+        String manual = Files.readString(MANUAL);
+
+        assertThat(linesOf(snapshot, "quorate_"))
+                .contains(
+                        "quorate_archive_lag_bytes 4096.0",
+                        "quorate_backup_age_seconds 3600.0",
+                        "quorate_backup_proof_age_seconds 25200.0",
+                        "quorate_alarm_proof_failed 1.0",
+                        "quorate_alarm_archive_stuck 0.0")
+                .allSatisfy(line -> assertThat(manual).contains(line.substring(0, line.indexOf(' '))));
     }
 
     @Test

@@ -3,6 +3,8 @@ package io.quorate.agent.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.LeaseReport;
@@ -10,13 +12,16 @@ import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -53,6 +58,23 @@ final class NodeStatusCodecTest {
                 .archived(new WalPosition(new Timeline(3), Lsn.parse("0/7000000")))
                 .formats(3, 2)
                 .problem("slot node-c lags")
+                .build();
+
+        assertThat(NodeStatusCodec.decode(NodeStatusCodec.encode(status))).isEqualTo(status);
+    }
+
+    @Test
+    void what_is_told_of_backups_comes_back() throws CodecException {
+        BackupReport report = new BackupReport(
+                true,
+                Optional.of(Duration.ofHours(1)),
+                Optional.of(Duration.ofHours(7)),
+                Optional.of(Duration.ZERO),
+                Optional.of(5L),
+                List.of("backup: 10 % copied"),
+                Set.of(BackupAlarm.PROOF_FAILED));
+        NodeStatus status = StatusBuilder.primary("node-a")
+                .remarks(new Remarks(Optional.empty(), List.of(), List.of(), false, report))
                 .build();
 
         assertThat(NodeStatusCodec.decode(NodeStatusCodec.encode(status))).isEqualTo(status);

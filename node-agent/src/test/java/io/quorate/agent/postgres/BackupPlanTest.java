@@ -34,7 +34,12 @@ class BackupPlanTest {
 
     private static StoredBackup backup(String type, String start) {
         Instant time = Instant.parse(start);
-        return new StoredBackup(type + start, type, 7, time, time.plusSeconds(60), 100, 10, false);
+        return new StoredBackup(
+                type + start, type, 7, false, time, time.plusSeconds(60), Optional.empty(), 100, 10, false);
+    }
+
+    private static StoredBackup former() {
+        return new StoredBackup("former", "full", 6, true, NOW, NOW, Optional.empty(), 100, 10, false);
     }
 
     private static Optional<String> due(StoredBackup... present) {
@@ -107,11 +112,49 @@ class BackupPlanTest {
                 backup("full", "2026-12-20T01:00:00Z"),
                 backup("incr", "2026-12-21T01:00:00Z"),
                 backup("incr", "2026-12-22T01:00:00Z"));
-        assertThat(RestorePoint.of(plan(), "latest").source(all)).contains(all.get(2));
-        assertThat(RestorePoint.of(plan(), "2026-12-21T12:00+01:00").source(all))
+        assertThat(RestorePoint.of(plan(), "latest").source(all, Optional.of(7L)))
+                .contains(all.get(2));
+        assertThat(RestorePoint.of(plan(), "2026-12-21T12:00+01:00").source(all, Optional.of(7L)))
                 .contains(all.get(1));
-        assertThat(RestorePoint.of(plan(), "2026-12-20T01:00:30Z").source(all)).isEmpty();
-        assertThat(RestorePoint.of(plan(), "20261220-010000F").source(all)).isEmpty();
+        assertThat(RestorePoint.of(plan(), "2026-12-20T01:00:30Z").source(all, Optional.of(7L)))
+                .isEmpty();
+        assertThat(RestorePoint.of(plan(), "20261220-010000F").source(all, Optional.of(7L)))
+                .isEmpty();
+    }
+
+    @Test
+    void the_latest_state_is_never_one_of_before_a_restore() {
+        RestorePoint latest = RestorePoint.of(plan(), "latest");
+        assertThat(latest.source(List.of(former()), Optional.empty())).isEmpty();
+        assertThat(latest.source(List.of(backup("full", "2026-12-20T01:00:00Z")), Optional.of(8L)))
+                .as("the stanza has not heard of the new data yet")
+                .isEmpty();
+        assertThat(RestorePoint.of(plan(), "2026-12-24T00:00Z").source(List.of(former()), Optional.of(8L)))
+                .isPresent();
+    }
+
+    @Test
+    void backups_that_somebody_else_has_made_go_only_when_that_is_said() {
+        BackupPlan usual = BackupPlan.of(Map.of("backup.stanza", "shop", "backup.repository", "/srv"))
+                .orElseThrow();
+        assertThat(usual.kept(true)).contains(2);
+        assertThat(usual.kept(false)).isEmpty();
+        assertThat(plan().kept(true))
+                .as("its own file says where, and how many")
+                .isEmpty();
+        assertThat(BackupPlan.of(Map.of("backup.stanza", "shop", "backup.keep", "5"))
+                        .orElseThrow()
+                        .kept(false))
+                .contains(5);
+    }
+
+    @Test
+    void backups_of_before_a_restore_stay_until_there_are_enough_new_ones() {
+        StoredBackup own = backup("full", "2026-12-20T01:00:00Z");
+        assertThat(plan().mayExpire(List.of(own), "incr")).isTrue();
+        assertThat(plan().mayExpire(List.of(former(), former()), "full")).isFalse();
+        assertThat(plan().mayExpire(List.of(former(), own), "incr")).isFalse();
+        assertThat(plan().mayExpire(List.of(former(), own), "full")).isTrue();
     }
 
     @ParameterizedTest

@@ -20,13 +20,14 @@ public final class BackupCommand implements Callable<Integer> {
 
     private BackupCommand() {}
 
-    /** @param setup the command that changes the settings */
-    public static CommandLine of(Invocation invocation, Callable<Integer> setup) {
+    /** The last two are those that change the settings. */
+    public static CommandLine of(Invocation invocation, Callable<Integer> setup, Callable<Integer> dumps) {
         return new CommandLine(new BackupCommand())
                 .addSubcommand(setup)
                 .addSubcommand(new BackupNowCommand(invocation))
                 .addSubcommand(new BackupListCommand(invocation))
-                .addSubcommand(new BackupVerifyCommand(invocation));
+                .addSubcommand(new BackupVerifyCommand(invocation))
+                .addSubcommand(dumps);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.quorate.client.cli.backup;
 
 import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.Timeouts;
@@ -10,8 +11,6 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RunBackupRequest;
 import io.quorate.proto.v1.UpgradeProgress;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 
 /** Has a node make or prove a backup, and tells how far it is. */
 final class BackupRun {
@@ -19,6 +18,8 @@ final class BackupRun {
 
     private final Invocation invocation;
     private final String command;
+    private final Timeouts since = Timeouts.of(LONGEST);
+    private String lastPhase = "done";
 
     /** @param command as it was typed */
     BackupRun(Invocation invocation, String command) {
@@ -26,29 +27,28 @@ final class BackupRun {
         this.command = command;
     }
 
+    /** Its end is the command's result. */
     ExitCode on(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
-        Timeouts since = Timeouts.of(invocation.timeout(LONGEST));
-        List<String> phases = new ArrayList<>();
-        return invocation.report(
-                client.backups()
-                        .run(
-                                status,
-                                node,
-                                request,
-                                progress -> tell(progress, since, phases),
-                                invocation.timeout(LONGEST)),
-                end -> {
-                    long elapsed = since.elapsed().toMillis();
-                    String result = phases.isEmpty() ? "done" : phases.get(phases.size() - 1);
-                    invocation.result(
-                            () -> BackupText.done(command, result, elapsed), () -> node + " " + result + "\n");
-                    return ExitCode.OK;
-                });
+        return invocation.report(run(client, status, node, request), end -> {
+            long elapsed = since.elapsed().toMillis();
+            invocation.result(() -> BackupText.done(command, lastPhase, elapsed), () -> node + " " + lastPhase + "\n");
+            return ExitCode.OK;
+        });
     }
 
-    private void tell(UpgradeProgress progress, Timeouts since, List<String> phases) {
+    /** More follows. */
+    ExitCode before(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
+        return invocation.report(run(client, status, node, request), end -> ExitCode.OK);
+    }
+
+    private Outcome<UpgradeProgress> run(
+            ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
+        return client.backups().run(status, node, request, this::tell, invocation.timeout(LONGEST));
+    }
+
+    private void tell(UpgradeProgress progress) {
         if (!progress.getFinished()) {
-            phases.add(progress.getPhase());
+            lastPhase = progress.getPhase();
             invocation.progress(RestartText.progress(since.elapsed().toMillis(), "backup", progress.getPhase()));
         }
     }

@@ -4,8 +4,9 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.Requester;
-import io.quorate.client.view.RollPlan;
+import io.quorate.client.view.BackupState;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.NodeState;
 import io.quorate.proto.v1.RunBackupRequest;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -38,9 +39,24 @@ final class BackupVerifyCommand implements Callable<Integer> {
     }
 
     private ExitCode prove(ClusterClient client, ClusterStatus status) {
-        String node = RollPlan.lookedAfter(status).stream()
+        boolean isFirst = BackupState.of(status).flatMap(BackupState::backupAge).isEmpty();
+        if (isFirst && !status.getPrimary().isEmpty()) {
+            // The primary may only just have begun it, or not have looked yet.
+            RunBackupRequest first = RunBackupRequest.newBuilder()
+                    .setOnlyIfDue(true)
+                    .setRequestedBy(Requester.name())
+                    .build();
+            ExitCode made =
+                    new BackupRun(invocation, "backup verify").before(client, status, status.getPrimary(), first);
+            if (made != ExitCode.OK) {
+                return made;
+            }
+        }
+        String node = status.getMembersList().stream()
+                .filter(member -> member.getReachable() && !member.getMember().getMaintenanceAsked())
+                .filter(member -> member.getStatus().getState() == NodeState.NODE_STATE_STREAMING)
+                .map(member -> member.getMember().getName())
                 .sorted()
-                .filter(name -> !name.equals(status.getPrimary()))
                 .findFirst()
                 .orElse(status.getPrimary());
         RunBackupRequest request = RunBackupRequest.newBuilder()

@@ -15,7 +15,6 @@ import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
 import java.time.ZoneId;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,6 +34,7 @@ import picocli.CommandLine.Spec;
         })
 public final class RestoreCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration FAILOVER = Duration.ofMinutes(1);
     private static final Duration CHECK = Duration.ofMinutes(5);
     private static final Duration LONGEST = Duration.ofDays(4);
 
@@ -72,21 +72,42 @@ public final class RestoreCommand implements Callable<Integer> {
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(
-                            client.status(invocation.atLeast(QUESTION)),
-                            status -> restore(client, status, wanted, mustAsk))
+                    .report(withPrimary(client), status -> restore(client, status, wanted, mustAsk))
                     .number();
         }
     }
 
+    /** The lease of a primary that is out of reach has to end first: then nothing writes but the next one. */
+    private Outcome<ClusterStatus> withPrimary(ClusterClient client) {
+        Timeouts patience = Timeouts.of(invocation.timeout(FAILOVER));
+        Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUESTION));
+        if (lacksPrimary(status)) {
+            invocation.progress("waiting for a primary that answers");
+        }
+        while (lacksPrimary(status) && patience.rest()) {
+            status = client.status(invocation.atLeast(QUESTION));
+        }
+        return status;
+    }
+
+    private static boolean lacksPrimary(Outcome<ClusterStatus> status) {
+        return status instanceof Outcome.Done<ClusterStatus> done
+                && done.value().getMembersList().stream()
+                        .noneMatch(member -> member.getReachable()
+                                && member.getMember()
+                                        .getName()
+                                        .equals(done.value().getPrimary()));
+    }
+
     private ExitCode restore(ClusterClient client, ClusterStatus status, WantedState wanted, boolean mustAsk) {
         if (status.getPrimary().isEmpty()) {
-            invocation.progress("clusterctl: refused: there is no primary");
+            invocation.progress("clusterctl: refused: there is no primary. Where no node can become one, found the"
+                    + " cluster anew on the backup: 'quorate-agent restore'");
             return ExitCode.REFUSED;
         }
-        Outcome<UpgradeProgress> check = client.checkUpgrade(
-                        status, Set.of(status.getPrimary()), request(wanted, true), invocation.atLeast(CHECK))
-                .getOrDefault(status.getPrimary(), new Outcome.Unreached<>("the address of its agent is not known"));
+        Timeouts since = Timeouts.of(CHECK);
+        Outcome<UpgradeProgress> check = client.upgrade(
+                status, request(wanted, true), progress -> tell(progress, since), invocation.atLeast(CHECK));
         return invocation.report(check, possible -> {
             if (steps.isDryRun()) {
                 invocation.result(

@@ -56,7 +56,7 @@ public final class CheckCommand implements Callable<Integer> {
             arity = "0..*",
             completionCandidates = Names.class,
             description =
-                    "Standard: all. Of the cluster: quorum, primary, sync, pause; of each node: role, lag, guard, raft,"
+                    "Standard: all. Of the cluster: quorum, primary, sync, pause, backup; of each node: role, lag, guard, raft,"
                             + " slots, archive, disk, clock.")
     private List<String> names = new ArrayList<>();
 

@@ -49,6 +49,20 @@ public final class BackupSetupCommand implements Callable<Integer> {
     private @Nullable String stanza;
 
     @Option(
+            names = "--pgbackrest-config",
+            paramLabel = "FILE",
+            description =
+                    "pgBackRest's own file on each node, with S3, SFTP, keys and encryption. Standard: its usual one.")
+    private @Nullable String config;
+
+    @Option(
+            names = "--from-standby",
+            paramLabel = "on|off",
+            description =
+                    "Copy a standby where pgBackRest reaches one: its own file has to name the other nodes. Standard: off.")
+    private @Nullable String fromStandby;
+
+    @Option(
             names = "--full",
             paramLabel = "CRONTAB",
             description = "When to make a full backup. Standard: '0 1 * * 0', Sundays at one.")
@@ -66,7 +80,13 @@ public final class BackupSetupCommand implements Callable<Integer> {
             description = "When to restore the newest one for a trial. Standard: '0 4 * * 0'.")
     private @Nullable String proof;
 
-    @Option(names = "--keep", paramLabel = "N", description = "How many full backups to keep. Standard: 2.")
+    @Option(
+            names = "--keep",
+            paramLabel = "N",
+            description = {
+                "How many full backups to keep.",
+                "Standard: 2 in a new --repository, else what pgBackRest's own file says."
+            })
     private @Nullable String keep;
 
     @Option(names = "--off", description = "Make none any more. The repository and the archive stay as they are.")
@@ -93,6 +113,8 @@ public final class BackupSetupCommand implements Callable<Integer> {
         Map<String, String> wishes = new TreeMap<>();
         wish(wishes, BackupSettings.REPOSITORY, repository);
         wish(wishes, BackupSettings.STANZA, stanza);
+        wish(wishes, BackupSettings.CONFIG, config);
+        wish(wishes, BackupSettings.FROM_STANDBY, fromStandby);
         wish(wishes, BackupSettings.FULL, full);
         wish(wishes, BackupSettings.INCREMENTAL, incremental);
         wish(wishes, BackupSettings.PROOF, proof);
@@ -103,7 +125,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
         });
     }
 
-    private static void wish(Map<String, String> wishes, String name, @Nullable String value) {
+    static void wish(Map<String, String> wishes, String name, @Nullable String value) {
         if (value != null) {
             wishes.put(name, value);
         }

@@ -10,6 +10,8 @@ import io.quorate.client.Statuses;
 import io.quorate.client.cli.Typed;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.proto.v1.Backup;
+import io.quorate.proto.v1.BackupFigures;
+import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.GetBackupsReply;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.RunBackupRequest;
@@ -98,16 +100,46 @@ class BackupCommandTest {
         assertThat(run("backup", "verify").status()).isEqualTo(ExitCode.OK.number());
 
         assertThat(primary.service().commands())
-                .singleElement()
-                .isInstanceOfSatisfying(RunBackupRequest.class, made -> {
-                    assertThat(made.getType()).isEqualTo("full");
-                    assertThat(made.getProve()).isFalse();
-                });
+                .as("the status tells of no backup, so the proof waits for the first")
+                .map(RunBackupRequest.class::cast)
+                .map(made -> made.getType() + " " + made.getOnlyIfDue() + " " + made.getProve())
+                .containsExactly("full false false", " true false");
         assertThat(standby.service().commands())
                 .singleElement()
                 .isInstanceOfSatisfying(
                         RunBackupRequest.class,
                         made -> assertThat(made.getProve()).isTrue());
+    }
+
+    private void tell(BackupFigures.Builder ofPrimary, BackupFigures.Builder ofStandby) {
+        ClusterStatus.Builder status = Statuses.healthy();
+        status.getMembersBuilder(0)
+                .getStatusBuilder()
+                .setSystemIdentifier(status.getSystemIdentifier())
+                .setBackups(ofPrimary.setWanted(true));
+        status.getMembersBuilder(1)
+                .getStatusBuilder()
+                .setSystemIdentifier(status.getSystemIdentifier())
+                .setBackups(ofStandby.setWanted(true));
+        status.getMembersBuilderList()
+                .forEach(member -> member.getMemberBuilder()
+                        .setApiAddress(primary.endpoint().toString()));
+        primary.service().status(with(status.build()));
+    }
+
+    @Test
+    void status_and_check_tell_the_age_of_the_last_proof_and_its_failure() {
+        BackupFigures.Builder made = BackupFigures.newBuilder().setBackupAgeMs(600_000);
+        tell(made, BackupFigures.newBuilder());
+        assertThat(run("check", "--nagios", "backup").out()).contains("WARNING", "last proved backup: none");
+
+        tell(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000));
+        assertThat(run("status").out()).contains("last backup: 10 min ago, last proved backup: 7 h ago\n");
+        assertThat(run("status", "-o", "json").out()).contains("\"proof_age_ms\": 253");
+        assertThat(run("check", "backup").status()).isEqualTo(ExitCode.OK.number());
+
+        tell(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000).addAlarms("proof_failed"));
+        assertThat(run("check", "--nagios", "backup").out()).contains("CRITICAL", "proof failed");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.quorate.agent.decision.operator;
 
+import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Locale;
@@ -62,7 +63,7 @@ public final class Remedies {
         }
         return text.contains(" after a restart")
                 ? "'clusterctl restart --pending' brings it into force"
-                : "the log of its agent says more";
+                : BackupAlarm.remedyFor(text).orElse("the log of its agent says more");
     }
 
     public static String of(NodeId node, String cause) {

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.access;
 
+import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.Remarks;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -19,6 +20,7 @@ public final class Problems {
     private final Map<String, List<String>> notes = new TreeMap<>();
     private Optional<String> complaint = Optional.empty();
     private boolean restartWaits;
+    private BackupReport backups = BackupReport.NONE;
 
     /** Replaces what was said about the topic; an empty list takes it back. */
     public synchronized void report(String topic, List<String> problems) {
@@ -49,12 +51,16 @@ public final class Problems {
         restartWaits = isSo;
     }
 
+    public synchronized void backups(BackupReport report) {
+        backups = report;
+    }
+
     public synchronized List<String> all() {
         return Stream.concat(problems(), notes()).toList();
     }
 
     public synchronized Remarks remarks() {
-        return new Remarks(complaint, problems().toList(), notes().toList(), restartWaits);
+        return new Remarks(complaint, problems().toList(), notes().toList(), restartWaits, backups);
     }
 
     private Stream<String> problems() {

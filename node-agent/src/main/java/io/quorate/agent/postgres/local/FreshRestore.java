@@ -8,7 +8,6 @@ import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.restore.PgBackRest;
 import io.quorate.agent.postgres.restore.RestoredData;
 import io.quorate.agent.process.DataDirectoryProcesses;
 import io.quorate.agent.process.FileTree;
@@ -17,12 +16,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Puts a backup into the place of this node's data before there are any. They become those of an ordinary server, which a founding can adopt. */
 public final class FreshRestore {
     private static final Duration LONGEST = Duration.ofDays(2);
+    private static final Duration TO_END = Duration.ofSeconds(10);
 
     private final ServerContext on;
     private final RestorePoint point;
@@ -49,19 +48,16 @@ public final class FreshRestore {
         if (!DataDirectoryLook.isEmpty(data)) {
             throw new OperationFailed("there are data in " + data + ": move them aside first");
         }
-        Optional<String> missing = PgBackRest.obstacle(on, deadline);
-        if (missing.isPresent()) {
-            throw new OperationFailed(missing.get());
-        }
         Path place = on.files().beside(".restoring");
         if (Files.exists(place)) {
+            boolean unused = new DataDirectoryProcesses(place).endAll(TO_END);
             FileTree.remove(place);
         }
         on.writer().makeDirectory(on.files().state());
         on.writer().makeDirectory(on.files().logDirectory());
         on.writer().makeDirectory(on.files().socketDirectory());
         RestoredData restored = new RestoredData(on, point, place);
-        restored.fetch(List.of(), phases, deadline);
+        restored.fetch(restored.source(deadline), List.of(), phases, deadline);
         phases.accept("replaying WAL up to " + point);
         restored.recover(deadline);
         on.writer().rename(place, data);

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.postgres.DumpPlan;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
@@ -15,7 +16,6 @@ import io.quorate.agent.postgres.config.SettingsText;
 import io.quorate.agent.postgres.config.SettingsTrial;
 import io.quorate.agent.postgres.lifecycle.LogicalSlotsPresent;
 import io.quorate.agent.postgres.lifecycle.StarvedReplay;
-import io.quorate.agent.postgres.restore.PgBackRest;
 import io.quorate.agent.postgres.slots.PermanentSlots;
 import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
 import io.quorate.consensus.model.PostgresSettings;
@@ -63,6 +63,7 @@ public final class NodeSettings {
     public static List<String> refusals(PostgresSettings settings, int standbys) {
         List<String> refusals = new ArrayList<>(SettingsRules.refusals(settings, standbys));
         refusals.addAll(BackupPlan.mistakes(settings.parameters()));
+        refusals.addAll(DumpPlan.mistakes(settings.parameters()));
         return refusals;
     }
 
@@ -121,9 +122,7 @@ public final class NodeSettings {
                 problems.add("wal_level=logical is not in force yet: restart before you add a logical slot");
             }
             problems.addAll(toldByServer(settings, deadline));
-            if (BackupPlan.of(settings.parameters()).isPresent()) {
-                PgBackRest.obstacle(on, deadline).ifPresent(problems::add);
-            }
+            problems.addAll(new ServerBackups(on).obstacles(settings, deadline));
             return problems;
         } catch (OperationFailed | SQLException e) {
             throw new IOException(e.getMessage(), e);

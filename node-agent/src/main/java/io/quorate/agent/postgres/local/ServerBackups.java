@@ -1,29 +1,48 @@
 package io.quorate.agent.postgres.local;
 
+import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.postgres.DumpPlan;
 import io.quorate.agent.postgres.KnownBackups;
 import io.quorate.agent.postgres.KnownBackups.Proof;
 import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.restore.BackupInfo;
 import io.quorate.agent.postgres.restore.BackupProof;
+import io.quorate.agent.postgres.restore.BackupTrial;
+import io.quorate.agent.postgres.restore.Dumps;
 import io.quorate.agent.postgres.restore.PgBackRest;
+import io.quorate.agent.process.RawText;
+import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** Backups of this node's server, and trials to restore them. Every method blocks; failures are for people. */
+/** Backups and dumps of this node's server, and trials to restore them. Every method blocks; failures are for people. */
 public final class ServerBackups {
     private static final String TOPIC = "backups";
+    private static final Duration CONNECT = Duration.ofSeconds(5);
+    private static final Pattern PROOF = Pattern.compile("(\\S+) (-?[0-9]{1,19}) ([0-9]{1,12})\\s*");
 
     private final ServerContext on;
 
@@ -31,17 +50,41 @@ public final class ServerBackups {
         this.on = on;
     }
 
+    /**
+     * What a look at the repository has come to.
+     *
+     * @param present backups of the present data, oldest first
+     * @param made for people; empty when nothing was due
+     */
+    public record Kept(List<StoredBackup> present, Optional<String> made) {}
+
     @FunctionalInterface
     private interface Work<T> {
-        T run(Deadline deadline) throws IOException, OperationFailed, InterruptedException;
+        T run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;
     }
 
     private static <T> T attempt(Duration limit, Work<T> work) throws IOException, InterruptedException {
         try {
             return work.run(Deadline.in(limit));
-        } catch (OperationFailed e) {
+        } catch (OperationFailed | SQLException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    /** What speaks against these settings here. Only what changes is tried: a repository that is away holds no other change up. */
+    List<String> obstacles(PostgresSettings wanted, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Map<String, String> before = on.shared().recorded().settings().parameters();
+        List<String> found = new ArrayList<>();
+        Optional<BackupPlan> plan = BackupPlan.of(wanted.parameters());
+        if (plan.isPresent() && !plan.get().isKeptAsIn(before)) {
+            new BackupTrial(on, plan.get()).obstacle(deadline).ifPresent(found::add);
+        }
+        Optional<String> dumps = DumpPlan.of(wanted.parameters()).map(DumpPlan::directory);
+        if (dumps.isPresent() && !dumps.get().equals(before.get(DumpPlan.DIRECTORY))) {
+            BackupTrial.unwritable(on, dumps.get(), deadline).ifPresent(found::add);
+        }
+        return found;
     }
 
     public KnownBackups list(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
@@ -52,60 +95,109 @@ public final class ServerBackups {
     }
 
     /**
-     * On the primary: has the repository take its WAL, and makes the backup that is due.
+     * On the primary: has the repository take its WAL, and makes a backup.
      *
      * @param earlier identifiers of the database systems that the cluster had before, unsigned
-     * @return what was made, for people; empty when nothing was due
+     * @param type full, diff or incr; empty for the one that is due, if any
      */
-    public Optional<String> keep(BackupPlan plan, Set<Long> earlier, Duration limit)
+    public Kept keep(BackupPlan plan, Set<Long> earlier, Optional<String> type, Consumer<String> phases, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
             PgBackRest tool = new PgBackRest(on, plan);
-            tool.makeReady(earlier, deadline);
-            Optional<String> due = plan.due(tool.info(deadline).present(), Instant.now(), ZoneId.systemDefault());
-            return due.isPresent() ? Optional.of(backUp(tool, due.get(), phase -> {}, deadline)) : Optional.empty();
+            BackupInfo before = tool.makeReady(earlier, deadline);
+            Optional<String> due = type.or(() -> plan.due(before.present(), Instant.now(), ZoneId.systemDefault()));
+            if (due.isEmpty() && leadsToPresent(tool, before.newest().orElseThrow(), deadline)) {
+                return new Kept(before.present(), Optional.empty());
+            }
+            requireArchiver(deadline);
+            boolean isOfStandby = tool.backUp(due.orElse(BackupPlan.INCREMENTAL), before, phases, deadline);
+            BackupInfo after = tool.info(deadline);
+            StoredBackup made = after.newest()
+                    .orElseThrow(() -> new OperationFailed("the backup that was made is not in the repository"));
+            return new Kept(
+                    after.present(),
+                    Optional.of("made the backup " + made.label() + (isOfStandby ? " from a standby" : "")));
         });
     }
 
-    /** On the primary. Returns what was made, for people. */
-    public String backUp(BackupPlan plan, Set<Long> earlier, String type, Consumer<String> phases, Duration limit)
-            throws IOException, InterruptedException {
-        return attempt(limit, deadline -> {
-            PgBackRest tool = new PgBackRest(on, plan);
-            tool.makeReady(earlier, deadline);
-            return backUp(tool, type, phases, deadline);
-        });
-    }
-
-    private static String backUp(PgBackRest tool, String type, Consumer<String> phases, Deadline deadline)
+    /** Not so if it is of WAL that was given up, or lacks a tablespace: making one is not replayed beside living data. */
+    private boolean leadsToPresent(PgBackRest tool, StoredBackup newest, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        tool.backUp(type, phases, deadline);
-        BackupInfo after = tool.info(deadline);
-        List<StoredBackup> present = after.present();
-        return present.isEmpty()
-                ? "made a backup"
-                : "made the backup " + present.get(present.size() - 1).label();
+        TimelineHistory own = on.history().newest().orElseGet(TimelineHistory::first);
+        boolean isGivenUp = newest.walEnd()
+                .filter(end -> !own.timeline().equals(end.timeline()))
+                .filter(end -> own.forks().stream()
+                        .noneMatch(fork -> fork.timeline().equals(end.timeline())
+                                && !end.lsn().isAfter(fork.lsn())))
+                .isPresent();
+        List<String> tablespaces = tablespaces();
+        return !isGivenUp
+                && (tablespaces.isEmpty()
+                        || tool.tablespaces(newest, deadline).keySet().containsAll(tablespaces));
+    }
+
+    /** OIDs of those that lie outside of the data directory. */
+    private List<String> tablespaces() throws IOException {
+        try (Stream<Path> links = Files.list(on.files().data().resolve("pg_tblspc"))) {
+            return links.filter(Files::isSymbolicLink)
+                    .map(link -> String.valueOf(link.getFileName()))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private void requireArchiver(Deadline deadline) throws SQLException, NotBegun {
+        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+            if (session.text("SHOW archive_mode").equals("off")) {
+                throw new NotBegun("archive_mode is on only after a restart");
+            }
+        }
+    }
+
+    /** Changes when a backup may have become due, or possible, whatever the time is. Waits for no server. */
+    public String circumstances() throws IOException {
+        return on.processes().postmaster() + " " + tablespaces();
+    }
+
+    /** The file that the archiver is at; empty when none waits. Waits for no server. */
+    public Optional<String> firstUnarchived() throws IOException {
+        return new WalSegments(on.files().wal()).unarchived().stream().findFirst();
     }
 
     /** Restores the newest backup for a trial. Returns what was proved, for people. */
     public String prove(BackupPlan plan, Consumer<String> phases, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
-            StoredBackup proved = new BackupProof(on, plan).run(phases, deadline);
-            on.writer().write(proofFile(), proved.label() + " " + Instant.now().getEpochSecond() + "\n");
-            return "proved the backup " + proved.label()
-                    + ": it was restored with all WAL that follows, and every row read";
+            BackupProof.Result proved = new BackupProof(on).run(plan, phases, deadline);
+            StoredBackup backup = proved.backup();
+            on.writer()
+                    .write(
+                            proofFile(),
+                            backup.label() + " " + backup.system() + " "
+                                    + Instant.now().getEpochSecond() + "\n");
+            return "proved the backup " + backup.label() + ": restored it with all WAL that follows, and "
+                    + proved.what();
         });
+    }
+
+    /** One is under way, or was when an agent ended. */
+    public boolean isProofLeft() {
+        return new BackupProof(on).isLeft();
+    }
+
+    /** Ends and removes what the proof of an earlier agent has left. Not while one is under way. */
+    public void tidy() throws IOException, InterruptedException {
+        new BackupProof(on).tidy();
     }
 
     /** Empty when this node has proved none. */
     public Optional<Proof> lastProof() throws IOException {
-        if (Files.notExists(proofFile())) {
-            return Optional.empty();
-        }
-        String[] words = Files.readString(proofFile()).strip().split(" ", 2);
-        return words.length == 2 && words[1].matches("[0-9]{1,12}")
-                ? Optional.of(new Proof(words[0], Instant.ofEpochSecond(Long.parseLong(words[1]))))
+        Matcher words = PROOF.matcher(Files.exists(proofFile()) ? RawText.read(proofFile()) : "");
+        return words.matches()
+                ? Optional.of(new Proof(
+                        words.group(1),
+                        new BigInteger(words.group(2)).longValue(),
+                        Instant.ofEpochSecond(Long.parseLong(words.group(3)))))
                 : Optional.empty();
     }
 
@@ -113,8 +205,19 @@ public final class ServerBackups {
         return on.files().state().resolve("backup_proof.txt");
     }
 
-    /** What people see in the status until it is taken back by an empty list. */
-    public void report(List<String> problems) {
+    /** When the newest dump was begun; empty when there is none. */
+    public Optional<Instant> lastDump(DumpPlan plan, Instant now) throws IOException {
+        return new Dumps(on, plan).last(now);
+    }
+
+    /** On the primary. Returns what was made, for people. */
+    public String dump(DumpPlan plan, Instant now, Duration limit) throws IOException, InterruptedException {
+        return attempt(limit, deadline -> "dumped all databases into " + new Dumps(on, plan).make(now, deadline));
+    }
+
+    /** What people see in the status, until the next one. */
+    public void report(BackupReport report, List<String> problems) {
+        on.problems().backups(report);
         on.problems().report(TOPIC, problems);
     }
 }

@@ -27,6 +27,10 @@ final class LinkedDirectories {
         return targets;
     }
 
+    static boolean hasTablespaces(Path data) throws IOException {
+        return !entries(data.resolve(TABLESPACES), "*").isEmpty();
+    }
+
     /** Only its own: a tablespace's place may hold those of other data directories, too. */
     static List<Path> of(Path data) throws IOException {
         List<Path> all = new ArrayList<>();

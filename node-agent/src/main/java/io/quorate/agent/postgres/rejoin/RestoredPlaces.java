@@ -2,40 +2,34 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** Where the data of a backup go that do not lie in the data directory itself: beside the present ones, as in a clone. */
 final class RestoredPlaces {
-    private static final String TABLESPACES =
-            "SELECT spcname, pg_tablespace_location(oid) FROM pg_tablespace WHERE pg_tablespace_location(oid) <> ''";
-
     private final ServerContext on;
 
     RestoredPlaces(ServerContext on) {
         this.on = on;
     }
 
-    /** Those of pgBackRest. A tablespace that is there no more goes where it was. */
-    List<String> arguments(ServerSession present) throws IOException, SQLException, OperationFailed {
-        Map<String, String> byName = new TreeMap<>();
-        for (List<Optional<String>> row : present.rows(TABLESPACES)) {
-            byName.put(row.get(0).orElseThrow(), row.get(1).orElseThrow());
-        }
-        CloneLayout layout = CloneLayout.of(on.files(), on.settings().node().name(), byName.values());
+    /**
+     * Those of pgBackRest.
+     *
+     * @param byOid places of the backup's tablespaces
+     */
+    List<String> arguments(Map<String, String> byOid) throws IOException, OperationFailed {
+        CloneLayout layout = CloneLayout.of(on.files(), on.settings().node().name(), byOid.values());
         List<String> arguments = new ArrayList<>();
-        for (Map.Entry<String, String> each : byName.entrySet()) {
+        for (Map.Entry<String, String> each : byOid.entrySet()) {
             Path place = Objects.requireNonNull(layout.tablespaces().get(each.getValue()));
             on.writer().makeDirectory(place);
             arguments.add("--tablespace-map=" + each.getKey() + "=" + place);

@@ -10,7 +10,7 @@ import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsTrial;
-import io.quorate.agent.postgres.restore.PgBackRest;
+import io.quorate.agent.postgres.restore.RestoredData;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -93,19 +93,9 @@ public final class UpgradeCheck {
 
     private List<String> restoreObstacles(RestorePoint point, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        Optional<String> missing = PgBackRest.obstacle(on, deadline);
-        if (missing.isPresent()) {
-            return List.of(missing.get());
-        }
-        List<StoredBackup> backups =
-                new PgBackRest(on, point.plan()).info(deadline).backups();
-        Optional<StoredBackup> source = point.source(backups);
-        if (source.isEmpty()) {
-            return List.of("there is no backup from which " + point + " can be restored; there are "
-                    + backups.stream().map(StoredBackup::label).toList());
-        }
+        StoredBackup source = new RestoredData(on, point, on.files().upgrading()).source(deadline);
         CloneRoom room = new CloneRoom();
-        room.add(on.files().upgrading(), source.get().databaseBytes());
+        room.add(on.files().upgrading(), source.databaseBytes());
         room.add(on.settings().reserved());
         return room
                 .shortage()

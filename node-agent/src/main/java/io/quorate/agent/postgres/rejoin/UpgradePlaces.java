@@ -71,7 +71,7 @@ public final class UpgradePlaces {
      */
     public void settle(Optional<Long> clusters, boolean mayBeRecorded)
             throws IOException, OperationFailed, InterruptedException {
-        if (isOf(clusters, fresh) && !isOf(clusters, on.files())) {
+        if (isOf(clusters, fresh) && !isOf(clusters, on.files()) && !isRestoreUnfinished(clusters)) {
             useNew();
         } else if (Files.exists(old.data())
                 && DataDirectoryLook.isEmpty(on.files().data())) {
@@ -89,6 +89,11 @@ public final class UpgradePlaces {
         if (!mayBeNamed(mayBeRecorded)) {
             tidy(this::discardNew);
         }
+    }
+
+    /** A backup has the identifier of the data that it is of, until its WAL is replayed. */
+    private boolean isRestoreUnfinished(Optional<Long> clusters) {
+        return isOf(clusters, old) || Files.isRegularFile(fresh.data().resolve("recovery.signal"));
     }
 
     private static boolean isOf(Optional<Long> system, ServerFiles files) {

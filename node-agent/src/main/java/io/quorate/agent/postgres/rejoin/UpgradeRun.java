@@ -2,6 +2,8 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.postgres.MajorUpgrade.NewSystem;
+import io.quorate.agent.postgres.RestorePoint;
+import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
@@ -12,6 +14,7 @@ import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.restore.PgBackRest;
 import io.quorate.agent.postgres.restore.RestoredData;
 import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
@@ -19,6 +22,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,8 +61,12 @@ public final class UpgradeRun {
             return List.of();
         }
         if (order.restore().isPresent()) {
+            StoredBackup source = restored().source(deadline);
+            phases.accept("begins with the backup " + source.label() + " (" + WalWords.size(source.databaseBytes())
+                    + "), which ended at " + source.end());
+            phases.accept(loss(order.restore().get(), source));
             if (!isTrial) {
-                fetch(phases, deadline);
+                fetch(source, phases, deadline);
             }
             return List.of();
         }
@@ -71,15 +80,27 @@ public final class UpgradeRun {
         return UpgradeComplaint.of(later.runIn(fresh, "pg_upgrade", arguments, deadline), fresh);
     }
 
-    private void fetch(Consumer<String> phases, Deadline deadline)
-            throws IOException, SQLException, OperationFailed, InterruptedException {
-        List<String> elsewhere;
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
-            elsewhere = new RestoredPlaces(on).arguments(session);
+    private static String loss(RestorePoint point, StoredBackup source) {
+        if (point.isLatest()) {
+            return "clients lose nothing that this node has logged";
         }
+        Instant since = point.time().map(OffsetDateTime::toInstant).orElse(source.end());
+        Duration span = Duration.between(since, Instant.now());
+        return "clients lose what was committed since " + since + ": the last "
+                + (span.toMinutes() < 2 ? span.toSeconds() + " s" : span.toMinutes() + " min");
+    }
+
+    private void fetch(StoredBackup source, Consumer<String> phases, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+            // A recovery knows that it has come to its time by a commit after it.
+            String unused = session.text("SELECT txid_current()");
+        }
+        List<String> elsewhere = new RestoredPlaces(on)
+                .arguments(new PgBackRest(on, order.restore().orElseThrow().plan()).tablespaces(source, deadline));
         boolean isWhole = false;
         try {
-            restored().fetch(elsewhere, phases, deadline);
+            restored().fetch(source, elsewhere, phases, deadline);
             isWhole = true;
         } finally {
             if (!isWhole) {
@@ -143,7 +164,7 @@ public final class UpgradeRun {
     private long recover(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         places.begin(DataDirectoryLook.majorVersion(fresh));
         places.moveOld();
-        long system = restored().recoverAsNew(deadline);
+        long system = restored().recoverAsNew(old, LinkedDirectories.hasTablespaces(old.data()), deadline);
         new RestoredPlaces(on).moveWal(old, new ServerFiles(fresh, on.files().state()));
         new FormerConfiguration(on.writer()).copy(old.data(), fresh);
         return system;

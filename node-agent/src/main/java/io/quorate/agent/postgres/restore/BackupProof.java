@@ -1,16 +1,13 @@
 package io.quorate.agent.postgres.restore;
 
 import io.quorate.agent.postgres.BackupPlan;
-import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.FileTree;
 import io.quorate.agent.process.ProgramRun;
-import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,58 +23,64 @@ import java.util.function.Consumer;
  * server of the proof never leaves recovery, so nothing is written, archived or sent by it.
  */
 public final class BackupProof {
-    private static final Duration POLL = Duration.ofMillis(500);
-    private static final Duration TO_STOP = Duration.ofMinutes(5);
-    private static final String REPLAYED = "SELECT pg_last_wal_replay_lsn()";
+    private static final Duration BETWEEN_QUESTIONS = Duration.ofSeconds(5);
+    private static final Duration TO_OPEN = Duration.ofMinutes(2);
+    /** Where WAL is missing, a recovery without a target would end as if that were all. */
+    private static final List<String> ENDLESS = List.of("--type=name", "--target=quorate_proof_has_no_end");
+
+    private static final String COUNT =
+            "SELECT count(*) || ' databases, ' || pg_size_pretty(sum(pg_database_size(oid)))"
+                    + " FROM pg_database WHERE datallowconn";
 
     private final ServerContext on;
-    private final BackupPlan plan;
     private final Path place;
+    private final ScratchServer server;
+    private Deadline nextQuestion = Deadline.in(BETWEEN_QUESTIONS);
 
-    public BackupProof(ServerContext on, BackupPlan plan) {
+    /** @param what was read and checked, for people */
+    public record Result(StoredBackup backup, String what) {}
+
+    public BackupProof(ServerContext on) {
         this.on = on;
-        this.plan = plan;
         this.place = on.files().beside(".proving");
+        this.server = new ScratchServer(on, place, ScratchServer.Use.PROOF);
     }
 
-    /** @return the backup that can be restored */
-    public StoredBackup run(Consumer<String> phases, Deadline deadline)
+    public Result run(BackupPlan plan, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         PgBackRest tool = new PgBackRest(on, plan);
         BackupInfo info = tool.info(deadline);
-        List<StoredBackup> present = info.present();
-        if (present.isEmpty()) {
-            throw new NotBegun("there is no backup to prove yet");
-        }
-        StoredBackup newest = present.get(present.size() - 1);
-        removeLeftOver();
-        if (Objects.requireNonNull(place.getParent()).toFile().getUsableSpace() < newest.databaseBytes()) {
-            throw new NotBegun("there is no room for a copy of the data beside them: it needs "
-                    + (newest.databaseBytes() >> 20) + " MB");
-        }
-        ScratchServer server = new ScratchServer(on, place);
+        StoredBackup newest = info.newest()
+                .orElseThrow(() -> new NotBegun(
+                        "this node sees no backup in the repository: there is none yet, or the nodes do not share it"));
+        String last =
+                info.lastSegment().orElseThrow(() -> new NotBegun("the archive has no WAL for " + newest.label()));
+        tidy();
+        requireRoom(newest);
         try {
             phases.accept("restoring " + newest.label());
             on.writer().makeDirectory(place);
             on.writer().makeDirectory(elsewhere());
-            tool.restore(
-                    new RestorePoint(plan, Optional.empty(), Optional.of(newest.label())),
-                    place,
-                    List.of("--type=standby", "--tablespace-map-all=" + elsewhere()),
-                    phases,
-                    deadline);
+            List<String> options = new ArrayList<>(ENDLESS);
+            options.add("--tablespace-map-all=" + elsewhere());
+            tool.restore(newest, place, options, phases, deadline);
             phases.accept("replaying WAL");
-            server.start(true, deadline);
-            awaitReplayed(server, info.lastSegment(), deadline);
+            server.start(new WalSupply(plan, Optional.of(last), true, Optional.empty(), true), deadline);
+            server.await(
+                    "the WAL in the archive cannot be replayed up to " + last, deadline, () -> hasReplayed(deadline));
             phases.accept("reading every row");
-            read(deadline);
-            return newest;
+            return new Result(newest, read(deadline) + check(deadline));
         } finally {
-            if (server.isRunning(Deadline.in(TO_STOP))) {
-                server.stop(Deadline.in(TO_STOP));
-            }
-            server.tidy();
-            removeLeftOver();
+            tidy();
+        }
+    }
+
+    /** What is to stay free for the log stays free. */
+    private void requireRoom(StoredBackup backup) throws NotBegun {
+        long needed = backup.databaseBytes() + on.settings().reserved().bytes();
+        if (Objects.requireNonNull(place.getParent()).toFile().getUsableSpace() < needed) {
+            throw new NotBegun(
+                    "there is no room for a copy of the data in " + place + ": it needs " + (needed >> 20) + " MB");
         }
     }
 
@@ -85,47 +88,53 @@ public final class BackupProof {
         return place.resolveSibling(place.getFileName() + ".tablespaces");
     }
 
-    private void awaitReplayed(ScratchServer server, Optional<String> lastSegment, Deadline deadline)
-            throws OperationFailed, InterruptedException, IOException {
-        long segment = on.programs().controlData(place, deadline).walSegmentBytes();
-        Optional<Lsn> end = lastSegment.map(name -> WalSegments.start(name, segment));
-        while (end.isPresent() && !hasReplayed(end.get(), deadline)) {
-            if (!server.isRunning(deadline)) {
-                throw new OperationFailed("the WAL in the archive cannot be replayed: " + server.complaint());
+    private boolean hasReplayed(Deadline deadline) throws OperationFailed, InterruptedException {
+        if (nextQuestion.hasPassed()) {
+            nextQuestion = Deadline.in(BETWEEN_QUESTIONS);
+            if (server.ask("SELECT pg_is_wal_replay_paused()", deadline).equals(Optional.of("t"))) {
+                throw new OperationFailed(
+                        "a setting such as max_connections was higher for a while after the backup, and a"
+                                + " read-only server does not replay that: make a new backup");
             }
-            if (deadline.hasPassed()) {
-                throw new OperationFailed("the WAL in the archive was not replayed up to " + lastSegment.orElseThrow());
-            }
-            Thread.sleep(POLL.toMillis());
         }
-    }
-
-    private boolean hasReplayed(Lsn end, Deadline deadline) throws OperationFailed, InterruptedException {
-        List<String> arguments = new ArrayList<>(server());
-        arguments.addAll(List.of("-AtXqc", REPLAYED, "postgres"));
-        String replayed = on.programs().output("psql", arguments, deadline).strip();
-        return !replayed.isEmpty() && !end.isAfter(Lsn.parse(replayed));
+        return server.hasReplayedAll();
     }
 
     /** Also large objects. What it prints goes nowhere. */
-    private void read(Deadline deadline) throws OperationFailed, InterruptedException {
-        List<String> arguments = new ArrayList<>(server());
-        arguments.addAll(List.of("--file=/dev/null", "--no-sync"));
-        ProgramRun run = on.programs().run("pg_dumpall", arguments, deadline);
+    private String read(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        server.await(
+                "the restored data cannot be read",
+                deadline.atMost(TO_OPEN),
+                () -> server.ask("SELECT 1", deadline).isPresent());
+        ProgramRun run = server.client(
+                "pg_dumpall", List.of("--file=/dev/null", "--no-sync", "--lock-wait-timeout=60000"), deadline);
         if (!run.isSuccess()) {
             throw new OperationFailed("the restored data cannot be read: pg_dumpall " + run.summary());
         }
+        return "read every row of "
+                + server.ask(COUNT, deadline)
+                        .orElseThrow(() -> new OperationFailed("the restored data cannot be counted"));
     }
 
-    private List<String> server() {
-        return List.of(
-                "--host=" + on.files().socketDirectory(),
-                "--port=" + ScratchServer.PORT,
-                "--username=" + on.settings().superuser());
+    /** It is there from 14 on, and looks at the databases that have the extension amcheck. */
+    private String check(Deadline deadline) throws OperationFailed, InterruptedException {
+        if (!Files.isExecutable(server.programs(deadline).directory().resolve("pg_amcheck"))) {
+            return "";
+        }
+        ProgramRun run = server.client("pg_amcheck", List.of("--all"), deadline);
+        if (!run.isSuccess() && !run.output().contains("no relations to check")) {
+            throw new OperationFailed("the restored data are damaged: pg_amcheck " + run.summary());
+        }
+        return run.isSuccess() ? "; pg_amcheck found no damage" : "";
     }
 
-    /** Also of an agent that was lost meanwhile: its programs have ended with it. */
-    private void removeLeftOver() throws IOException {
+    public boolean isLeft() {
+        return Files.exists(place) || Files.exists(elsewhere());
+    }
+
+    /** Leaves nothing of a proof, also of one whose agent was lost. */
+    public void tidy() throws IOException, InterruptedException {
+        server.end();
         for (Path left : List.of(place, elsewhere())) {
             if (Files.exists(left)) {
                 FileTree.remove(left);

@@ -2,9 +2,10 @@ package io.quorate.agent.postgres.restore;
 
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.TimelineHistory;
-import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -30,21 +31,23 @@ final class NewIdentity {
     private static final int SECONDS = 32;
     private static final int LOW_BITS = 0xFFF;
 
-    private final ServerContext on;
+    private final DurableFiles writer;
+    private final PostgresPrograms programs;
 
-    NewIdentity(ServerContext on) {
-        this.on = on;
+    NewIdentity(DurableFiles writer, PostgresPrograms programs) {
+        this.writer = writer;
+        this.programs = programs;
     }
 
     /** @return the system identifier, unsigned */
     long giveTo(ServerFiles files, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         long system = random();
-        on.writer().write(files.control(), changed(Files.readAllBytes(files.control()), system));
+        writer.write(files.control(), changed(Files.readAllBytes(files.control()), system));
         String unused =
-                on.programs().output("pg_resetwal", List.of("-D", files.data().toString()), deadline);
+                programs.output("pg_resetwal", List.of("-D", files.data().toString()), deadline);
         try (DirectoryStream<Path> histories = Files.newDirectoryStream(files.wal(), "*" + TimelineHistory.SUFFIX)) {
             for (Path history : histories) {
-                on.writer().delete(history);
+                writer.delete(history);
             }
         }
         return system;

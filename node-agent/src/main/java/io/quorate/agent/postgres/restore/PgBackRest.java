@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.restore;
 
 import io.quorate.agent.postgres.BackupPlan;
-import io.quorate.agent.postgres.RestorePoint;
+import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
@@ -13,11 +13,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -25,11 +25,11 @@ import java.util.stream.Collectors;
  * is given here.
  */
 public final class PgBackRest {
-    private static final String PROGRAM = "pgbackrest";
+    static final String PROGRAM = "pgbackrest";
+
     private static final Duration QUESTION = Duration.ofMinutes(1);
-    private static final Pattern PROGRESS = Pattern.compile("[(, ]([0-9]{1,3})(?:\\.[0-9]+)?%\\)");
-    /** Of a hundred. */
-    private static final int STEP = 10;
+    /** Its exit code when it finds no server that it needs. */
+    private static final int NO_SERVER = 56;
 
     private final ServerContext on;
     private final BackupPlan plan;
@@ -41,11 +41,23 @@ public final class PgBackRest {
 
     /** What the repository has. */
     public BackupInfo info(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        // A program's output is kept for messages only, and this may be long.
-        Path answer = on.files().state().resolve("backups.json");
+        return info(List.of(), deadline);
+    }
+
+    /** Places by OID. */
+    public Map<String, String> tablespaces(StoredBackup backup, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        return info(List.of("--set=" + backup.label()), deadline).tablespaces();
+    }
+
+    private BackupInfo info(List<String> more, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        // A program's output is kept for messages only, and this may be long. Each thread may ask.
+        Path answer = on.files().state().resolve("backups-" + UUID.randomUUID() + ".json");
         List<String> command = new ArrayList<>(
                 List.of("/bin/sh", "-c", "umask 077 && exec \"$@\" >\"$0\"", answer.toString(), PROGRAM));
-        command.addAll(options("info", List.of("--output=json")));
+        command.addAll(options("info", more));
+        command.addAll(List.of("--repo=1", "--output=json", "--log-level-console=off", "--log-level-stderr=warn"));
         try {
             require("info", on.programs().other(command, deadline.atMost(QUESTION), line -> {}));
             return BackupInfo.parse(Files.readString(answer));
@@ -58,48 +70,68 @@ public final class PgBackRest {
      * Has the repository take WAL and backups of the present database system.
      *
      * @param earlier identifiers of those that the cluster had before, unsigned
+     * @return what it has then
      */
-    public void makeReady(Set<Long> earlier, Deadline deadline)
+    public BackupInfo makeReady(Set<Long> earlier, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         long present = on.programs().controlData(on.files().data(), deadline).systemIdentifier();
-        List<Long> known = info(deadline).systems();
-        if (known.isEmpty()) {
-            run("stanza-create", server(), deadline);
-            return;
+        BackupInfo before = info(deadline);
+        Optional<Long> last = before.systems().stream().reduce((older, newer) -> newer);
+        if (last.equals(Optional.of(present))) {
+            return before;
         }
-        long last = known.get(known.size() - 1);
-        if (last == present) {
-            return;
+        if (last.isPresent() && !earlier.contains(last.get())) {
+            throw new NotBegun(ofAnother(last.get()));
         }
-        if (!earlier.contains(last)) {
-            throw new NotBegun("the stanza " + plan.stanza() + " belongs to another database system, "
-                    + Long.toUnsignedString(last)
-                    + ": choose another name with 'clusterctl backup setup --stanza NAME'");
-        }
-        run("stanza-upgrade", server(), deadline);
+        String command = last.isPresent() ? "stanza-upgrade" : "stanza-create";
+        require(command, run(command, server(), phase -> {}, deadline));
+        return info(deadline);
     }
 
-    /** @param type full, diff or incr; pgBackRest makes a full one where there is none */
-    public void backUp(String type, Consumer<String> phases, Deadline deadline)
+    String ofAnother(long system) {
+        return "the stanza " + plan.stanza() + " belongs to another database system, " + Long.toUnsignedString(system)
+                + ": choose another name with 'clusterctl backup setup --stanza NAME'";
+    }
+
+    /**
+     * @param type full, diff or incr; pgBackRest makes a full one where there is none
+     * @param before what the repository has
+     * @return whether a standby was copied
+     */
+    public boolean backUp(String type, BackupInfo before, Consumer<String> phases, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> more = new ArrayList<>(server());
-        more.addAll(List.of(
-                "--type=" + type,
-                "--start-fast",
-                "--repo1-retention-full=" + plan.keep(),
-                // The fence: a restored copy has none, and pgBackRest could not write its own files there.
-                "--exclude=recovery.signal",
-                "--exclude=standby.signal"));
-        run("backup", more, phases, deadline);
+        // The fence: a restored copy has none, and pgBackRest could not write its own files there.
+        more.addAll(List.of("--type=" + type, "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal"));
+        more.add("--annotation=" + BackupInfo.MAKER + "=" + on.settings().node());
+        plan.kept(before.areAllOwn())
+                .ifPresent(count ->
+                        more.addAll(List.of("--repo1-retention-full-type=count", "--repo1-retention-full=" + count)));
+        if (!plan.mayExpire(before.backups(), type)) {
+            more.add("--no-expire-auto");
+        }
+        if (plan.isFromStandby()) {
+            List<String> ofStandby = new ArrayList<>(more);
+            ofStandby.add("--backup-standby");
+            ProgramRun run = run("backup", ofStandby, phases, deadline);
+            if (run.exitCode() != NO_SERVER) {
+                require("backup", run);
+                return true;
+            }
+            phases.accept("pgBackRest reaches no standby: the primary is copied");
+            more.add("--no-backup-standby");
+        }
+        require("backup", run("backup", more, phases, deadline));
+        return false;
     }
 
     /** @param place an empty directory */
-    void restore(RestorePoint point, Path place, List<String> more, Consumer<String> phases, Deadline deadline)
+    void restore(StoredBackup backup, Path place, List<String> more, Consumer<String> phases, Deadline deadline)
             throws OperationFailed, InterruptedException {
-        List<String> all = new ArrayList<>(List.of("--pg1-path=" + place, "--archive-mode=off"));
-        point.label().ifPresent(label -> all.add("--set=" + label));
+        List<String> all =
+                new ArrayList<>(List.of("--pg1-path=" + place, "--archive-mode=off", "--set=" + backup.label()));
         all.addAll(more);
-        run("restore", all, phases, deadline);
+        require("restore", run("restore", all, phases, deadline));
     }
 
     private List<String> server() {
@@ -110,22 +142,17 @@ public final class PgBackRest {
                 "--pg1-user=" + on.settings().superuser());
     }
 
-    private void run(String command, List<String> more, Deadline deadline)
-            throws OperationFailed, InterruptedException {
-        run(command, more, phase -> {}, deadline);
-    }
-
-    private void run(String command, List<String> more, Consumer<String> phases, Deadline deadline)
+    private ProgramRun run(String command, List<String> more, Consumer<String> phases, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(List.of(PROGRAM));
         all.addAll(options(command, more));
         all.add("--log-level-console=detail");
-        require(command, on.programs().other(all, deadline, new Progress(phases)));
+        return on.programs().other(all, deadline, new CopyProgress(phases, System::nanoTime));
     }
 
     private List<String> options(String command, List<String> more) {
-        List<String> all = new ArrayList<>(List.of(command, "--stanza=" + plan.stanza()));
-        plan.repository().ifPresent(directory -> all.add("--repo1-path=" + directory));
+        List<String> all = new ArrayList<>(List.of(command));
+        all.addAll(plan.whereabouts());
         all.addAll(more);
         return all;
     }
@@ -138,40 +165,9 @@ public final class PgBackRest {
                 .lines()
                 .filter(line -> line.contains("ERROR:") || line.contains("HINT:"))
                 .map(line -> line.replaceFirst(".*?(ERROR|HINT): *", "").strip())
+                .distinct()
                 .collect(Collectors.joining("; "));
         throw new OperationFailed(
                 "pgbackrest " + command + ": " + (words.isEmpty() || run.isTimedOut() ? run.summary() : words));
-    }
-
-    /** Tells how far a backup or a restore is, in steps. */
-    private static final class Progress implements Consumer<String> {
-        private final Consumer<String> phases;
-        private int told;
-
-        Progress(Consumer<String> phases) {
-            this.phases = phases;
-        }
-
-        @Override
-        public void accept(String line) {
-            Matcher matcher = PROGRESS.matcher(line);
-            if (matcher.find()) {
-                int percent = Integer.parseInt(matcher.group(1));
-                if (percent >= told + STEP) {
-                    told = percent - percent % STEP;
-                    phases.accept(told + " % copied");
-                }
-            }
-        }
-    }
-
-    /** Why this host cannot do it; empty when it can. */
-    public static Optional<String> obstacle(ServerContext on, Deadline deadline) throws InterruptedException {
-        try {
-            ProgramRun run = on.programs().other(List.of(PROGRAM, "version"), deadline, line -> {});
-            return run.isSuccess() ? Optional.empty() : Optional.of("pgbackrest version " + run.summary());
-        } catch (OperationFailed missing) {
-            return Optional.of("pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest)");
-        }
     }
 }

@@ -1,36 +1,79 @@
 package io.quorate.agent.postgres.restore;
 
 import io.quorate.agent.postgres.RestorePoint;
+import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.HistoryFiles;
+import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /** A state of before, out of a backup and the WAL archive, beside the present data. */
 public final class RestoredData {
-    private static final Duration POLL = Duration.ofMillis(200);
     private static final DateTimeFormatter FOR_POSTGRES = DateTimeFormatter.ofPattern(
                     "yyyy-MM-dd HH:mm:ss.SSSSSS'+00'", Locale.ROOT)
             .withZone(ZoneOffset.UTC);
+    private static final Duration TO_OPEN = Duration.ofMinutes(2);
+    private static final Pattern NEXT_COMMIT =
+            Pattern.compile("recovery stopping before commit of transaction ([0-9]+)");
+    private static final Pattern LAST_COMMIT = Pattern.compile("last completed transaction was at log time (.*)");
 
     private final ServerContext on;
     private final RestorePoint point;
     private final ServerFiles files;
+    private final PgBackRest tool;
+    private final ScratchServer server;
 
     /** @param place must not be there yet */
     public RestoredData(ServerContext on, RestorePoint point, Path place) {
         this.on = on;
         this.point = point;
         this.files = new ServerFiles(place, on.files().state());
+        this.tool = new PgBackRest(on, point.plan());
+        this.server = new ScratchServer(on, place, ScratchServer.Use.RESTORE);
+    }
+
+    /**
+     * The backup that it begins with.
+     *
+     * @throws NotBegun when there is none, or the time has not come yet
+     */
+    public StoredBackup source(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        Optional<String> missing = new BackupTrial(on, point.plan()).ofProgram(deadline);
+        if (missing.isPresent()) {
+            throw new NotBegun(missing.get());
+        }
+        Instant now = Instant.now();
+        if (point.time().filter(time -> time.toInstant().isAfter(now)).isPresent()) {
+            throw new NotBegun(point + " lies ahead, it is " + now.truncatedTo(ChronoUnit.SECONDS)
+                    + " here: name an earlier time, or latest");
+        }
+        List<StoredBackup> backups = tool.info(deadline).backups();
+        return point.source(backups, DataDirectoryLook.systemIdentifier(on.files()))
+                .orElseThrow(() -> new NotBegun("there is no backup from which " + point + " can be restored; "
+                        + backups.stream()
+                                .findFirst()
+                                .map(oldest -> "the oldest ended at " + oldest.end()
+                                        + ", and the latest state needs one of the present data")
+                                .orElse("the repository has none")));
     }
 
     /**
@@ -38,56 +81,127 @@ public final class RestoredData {
      *
      * @param places options of pgBackRest for what lies elsewhere
      */
-    public void fetch(List<String> places, Consumer<String> phases, Deadline deadline)
+    public void fetch(StoredBackup source, List<String> places, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         on.writer().makeDirectory(files.data());
         List<String> more = new ArrayList<>(places);
-        point.time().ifPresent(time -> more.addAll(List.of("--type=time", "--target=" + FOR_POSTGRES.format(time))));
+        point.time()
+                .ifPresent(time -> more.addAll(
+                        List.of("--type=time", "--target=" + FOR_POSTGRES.format(time), "--target-exclusive")));
         point.label().ifPresent(label -> more.add("--type=immediate"));
-        if (point.time().isPresent() || point.label().isPresent()) {
+        if (!point.isLatest()) {
             more.add("--target-action=promote");
         }
-        new PgBackRest(on, point.plan()).restore(point, files.data(), more, phases, deadline);
+        tool.restore(source, files.data(), more, phases, deadline);
     }
 
     /** Replays WAL up to the state that is wanted. The data are those of a server that was shut down in order then. */
     public void recover(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        ScratchServer server = new ScratchServer(on, files.data());
-        serveOnce(server, deadline);
-        server.tidy();
+        try {
+            replay(supply(Optional.empty(), false, deadline), deadline);
+        } finally {
+            server.end();
+        }
+        // The recovery has begun a timeline, and archived nothing. Without its file the next recovery would end before
+        // it.
+        Optional<TimelineHistory> begun = new HistoryFiles(files.data()).newest();
+        if (begun.isPresent()) {
+            new WalSegments(files.wal())
+                    .await(on.writer(), TimelineHistory.fileName(begun.get().timeline()));
+        }
     }
 
     /**
      * The same, and makes a database system of its own of it.
      *
+     * @param present the data that are replaced, shut down. What they have not archived yet is replayed, too
+     * @param hasTablespaces they have
      * @return its identifier, unsigned
      */
-    public long recoverAsNew(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        ScratchServer server = new ScratchServer(on, files.data());
-        serveOnce(server, deadline);
-        long system = new NewIdentity(on).giveTo(files, deadline);
-        // pg_resetwal notes a wal_level with which no start behind the fence is possible. A server that runs notes its
-        // own.
-        serveOnce(server, deadline);
-        server.tidy();
-        return system;
+    public long recoverAsNew(ServerFiles present, boolean hasTablespaces, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        boolean isSameSystem =
+                DataDirectoryLook.systemIdentifier(present).equals(DataDirectoryLook.systemIdentifier(files));
+        try {
+            WalSupply supply = supply(Optional.of(present.wal()).filter(wal -> isSameSystem), hasTablespaces, deadline);
+            replay(supply, deadline);
+            long system = new NewIdentity(on.writer(), server.programs(deadline)).giveTo(files, deadline);
+            // pg_resetwal notes a wal_level with which no start behind the fence is possible. A server that runs notes
+            // its own.
+            serve(supply, deadline);
+            shutDown(deadline);
+            return system;
+        } finally {
+            server.end();
+        }
     }
 
-    private void serveOnce(ScratchServer server, Deadline deadline)
+    private WalSupply supply(Optional<Path> unarchived, boolean isBesideTablespaces, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        server.start(false, deadline);
-        while (!on.programs().controlData(files.data(), deadline).isInProduction()) {
-            if (!server.isRunning(deadline)) {
-                throw new OperationFailed(
-                        point + " cannot be reached with the WAL in the archive: " + server.complaint());
-            }
-            if (deadline.hasPassed()) {
-                throw new OperationFailed("the restored data were still replaying WAL at the deadline");
-            }
-            Thread.sleep(POLL.toMillis());
+        List<String> ends = new ArrayList<>();
+        if (point.isLatest()) {
+            tool.info(deadline).lastSegment().ifPresent(ends::add);
+            ends.addAll(unarchived.isPresent() ? new WalSegments(unarchived.get()).unarchived() : List.of());
         }
+        Optional<String> last =
+                ends.stream().filter(name -> name.matches(WalSegments.NAME)).max(String::compareTo);
+        return new WalSupply(point.plan(), last, false, unarchived, isBesideTablespaces);
+    }
+
+    private void replay(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        serve(supply, deadline);
+        if (supply.last().isPresent() && !server.hasReplayedAll()) {
+            throw new OperationFailed(
+                    "the archive has a gap: it goes up to " + supply.last().get() + ", and the recovery ended with "
+                            + server.lastSegment().orElse("the backup")
+                            + lastCommit()
+                                    .map(time -> "; what was committed before '" + time + "' can be restored with --to")
+                                    .orElse(""));
+        }
+        requireWholeDatabases(deadline);
+        shutDown(deadline);
+    }
+
+    private void serve(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        PostgresPrograms programs = server.programs(deadline);
+        server.start(supply, deadline);
+        server.await(
+                point + " cannot be reached with the WAL in the archive",
+                deadline,
+                () -> programs.controlData(files.data(), deadline).isInProduction());
+    }
+
+    /** A recovery stops before the first commit after its time. DROP DATABASE has done its work by then. */
+    private void requireWholeDatabases(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        Optional<String> next = server.lastInLog(NEXT_COMMIT);
+        if (next.isEmpty()) {
+            return;
+        }
+        String query = "SELECT string_agg(datname, ', ') FROM pg_database WHERE xmax::text = '" + next.get()
+                + "' AND (datconnlimit = -2 OR pg_database_size(oid) = 0)";
+        server.await(
+                "the restored data do not serve",
+                deadline.atMost(TO_OPEN),
+                () -> server.ask("SELECT 1", deadline).isPresent());
+        String dropped = server.ask(query, deadline)
+                .orElseThrow(() -> new OperationFailed("the databases of the restored data cannot be listed"));
+        if (!dropped.isEmpty()) {
+            throw new OperationFailed("the next commit after that time drops the database " + dropped
+                    + ", and PostgreSQL cannot stop between the two: "
+                    + lastCommit()
+                            .map(time -> "--to '" + time
+                                    + "' stops before the last commit until then, and leaves that one out")
+                            .orElse("name the backup's label with --to, nothing was committed since"));
+        }
+    }
+
+    private Optional<String> lastCommit() throws IOException {
+        return server.lastInLog(LAST_COMMIT);
+    }
+
+    private void shutDown(Deadline deadline) throws OperationFailed, InterruptedException {
         server.stop(deadline);
-        if (!on.programs().controlData(files.data(), deadline).isShutDownAsPrimary()) {
+        if (!server.programs(deadline).controlData(files.data(), deadline).isShutDownAsPrimary()) {
             throw new OperationFailed("the restored data were not shut down in order");
         }
     }

@@ -2,171 +2,265 @@ package io.quorate.agent.postgres.restore;
 
 import io.quorate.agent.postgres.access.ConfigText;
 import io.quorate.agent.postgres.access.ControlData;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.PostgresPrograms;
+import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.DataDirectoryProcesses;
+import io.quorate.agent.process.FileTree;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.RawText;
+import io.quorate.agent.process.ServerProcesses;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A server on restored data, for as long as they are looked at. Only PostgreSQL's own user reaches its socket. It has no archive, and nothing runs in
  * it by itself: no subscriptions, no jobs of libraries.
  */
 final class ScratchServer {
-    static final String PORT = "50433";
-
     /** Recovery needs as much of each as the server had that wrote the WAL. */
     private static final Map<String, String> OF_CONTROL = Map.of(
             "max_connections", "max_connections setting",
             "max_worker_processes", "max_worker_processes setting",
             "max_wal_senders", "max_wal_senders setting",
             "max_prepared_transactions", "max_prepared_xacts setting",
-            "max_locks_per_transaction", "max_locks_per_xact setting",
-            "track_commit_timestamp", "track_commit_timestamp setting");
+            "max_locks_per_transaction", "max_locks_per_xact setting");
 
-    private static final String AUTO_CONFIG = "postgresql.auto.conf";
+    /** From this release on. */
+    private static final int READS_AHEAD = 15;
+
+    private static final Duration TO_END = Duration.ofSeconds(30);
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    /** One of each may run at the same time. */
+    enum Use {
+        RESTORE(50433),
+        PROOF(50434);
+
+        private final int port;
+
+        Use(int port) {
+            this.port = port;
+        }
+    }
 
     private final ServerContext on;
     private final Path data;
-    private final Path config;
-    private final Path hba;
-    private final Path log;
+    private final Use use;
+    private final Path work;
+    private final ServerProcesses processes;
     /** As the backup has it: pg_resetwal forgets some of it. */
     private Optional<ControlData> first = Optional.empty();
     /** Raw lines of the file that ALTER SYSTEM writes. */
     private Optional<String> laidAside = Optional.empty();
 
-    ScratchServer(ServerContext on, Path data) {
+    ScratchServer(ServerContext on, Path data, Use use) {
         this.on = on;
         this.data = data;
-        this.config = on.files().state().resolve("restored.conf");
-        this.hba = on.files().state().resolve("restored_hba.conf");
-        this.log = on.files().logDirectory().resolve("restored.log");
+        this.use = use;
+        this.work = on.files().state().resolve(use.name().toLowerCase(Locale.ROOT));
+        this.processes = new DataDirectoryProcesses(data);
     }
 
-    /** Returns when it is consistent. It may go on to replay. */
-    void start(boolean isHotStandby, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        writeConfiguration(isHotStandby, deadline);
+    /** Those of the release that the restored data have: the present data may have another, or be out of their place. */
+    PostgresPrograms programs(Deadline deadline) throws OperationFailed, InterruptedException {
+        int release = DataDirectoryLook.majorVersion(data)
+                .orElseThrow(() -> new OperationFailed("the restored data in " + data + " have no PG_VERSION"));
+        return on.programs().ofRelease(release, deadline);
+    }
+
+    /** Returns when it is consistent, or has ended. It may go on to replay. */
+    void start(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        PostgresPrograms programs = programs(deadline);
+        removeWork();
+        on.writer().makeDirectory(work);
+        on.writer().writeForThisRun(work.resolve("fetch-wal.sh"), supply.script(data, work, programs.directory()));
+        on.writer().writeForThisRun(work.resolve("hba.conf"), "local all all trust\n");
+        on.writer().writeForThisRun(work.resolve("postgresql.conf"), configuration(programs, deadline));
         keepOnlyRecovery();
-        Files.deleteIfExists(log);
-        ProgramRun run = on.programs()
-                .run(
-                        "pg_ctl",
-                        List.of(
-                                "start",
-                                "-D",
-                                data.toString(),
-                                "-w",
-                                "-t",
-                                String.valueOf(deadline.remainingSeconds()),
-                                "-l",
-                                log.toString(),
-                                "-o",
-                                "-c config_file='" + config + "'"),
-                        deadline);
-        if (!run.isSuccess()) {
-            throw new OperationFailed("the restored data do not start: " + complaint());
+        String options = "-c config_file="
+                + WalSupply.quoted(work.resolve("postgresql.conf").toString());
+        String seconds = String.valueOf(deadline.remainingSeconds());
+        ProgramRun run = programs.run(
+                "pg_ctl",
+                List.of("start", "-D", data.toString(), "-w", "-t", seconds, "-l", log().toString(), "-o", options),
+                deadline);
+        if (run.isTimedOut() || Files.notExists(log())) {
+            throw new OperationFailed("the restored data do not start: pg_ctl " + run.summary());
         }
     }
 
-    private void writeConfiguration(boolean isHotStandby, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        ControlData control = first.isPresent() ? first.get() : on.programs().controlData(data, deadline);
+    private String configuration(PostgresPrograms programs, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        ControlData control = first.isPresent() ? first.get() : programs.controlData(data, deadline);
         first = Optional.of(control);
+        String script = WalSupply.quoted(work.resolve("fetch-wal.sh").toString());
+        Map<String, String> settings = new TreeMap<>();
+        settings.put("hba_file", work.resolve("hba.conf").toString());
+        settings.put("listen_addresses", "");
+        settings.put("unix_socket_directories", on.files().socketDirectory().toString());
+        settings.put("port", String.valueOf(use.port));
+        settings.put("restore_command", "/bin/sh " + script.replace("%", "%%") + " %f \"%p\"");
+        settings.put("hot_standby", use == Use.PROOF ? "on" : "off");
+        if (use == Use.PROOF && DataDirectoryLook.majorVersion(data).orElse(0) >= READS_AHEAD) {
+            // It would ask for the next segment, and be held, before it has replayed the last one.
+            settings.put("recovery_prefetch", "off");
+        }
+        settings.put("autovacuum", "off");
+        settings.put("max_logical_replication_workers", "0");
+        settings.put("log_timezone", "UTC");
+        settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
+        // They may have been raised since the backup, and a server that answers would stop replaying there.
+        ControlData present =
+                use == Use.PROOF ? on.programs().controlData(on.files().data(), deadline) : control;
+        OF_CONTROL.forEach((name, field) -> Stream.of(control, present)
+                .flatMap(each -> Stream.ofNullable(each.fields().get(field)))
+                .max(Comparator.comparingInt(Integer::parseInt))
+                .ifPresent(most -> settings.put(name, most)));
         StringBuilder text = new StringBuilder();
-        Map.of(
-                        "hba_file",
-                        hba.toString(),
-                        "listen_addresses",
-                        "",
-                        "unix_socket_directories",
-                        on.files().socketDirectory().toString(),
-                        "port",
-                        PORT,
-                        "hot_standby",
-                        isHotStandby ? "on" : "off",
-                        "autovacuum",
-                        "off",
-                        "max_logical_replication_workers",
-                        "0")
-                .forEach((name, value) -> text.append(ConfigText.setting(name, value)));
-        OF_CONTROL.forEach((name, field) -> {
-            String value = control.fields().get(field);
-            if (value != null) {
-                text.append(ConfigText.setting(name, value));
-            }
-        });
-        on.writer().write(hba, "local all all trust\n");
-        on.writer().write(config, text.toString());
+        settings.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
+        return text.toString();
     }
 
     /** What ALTER SYSTEM said in those days would win over everything here. It comes back when the server has ended. */
     private void keepOnlyRecovery() throws IOException {
-        Path file = data.resolve(AUTO_CONFIG);
-        StringBuilder ofRecovery = new StringBuilder();
+        Path file = data.resolve(ServerFiles.AUTO_CONFIG);
+        StringBuilder target = new StringBuilder();
         StringBuilder others = new StringBuilder();
         for (String line : ConfigText.lines(RawText.read(file))) {
-            boolean isOfRecovery = ConfigText.nameIn(line)
-                    .filter(name -> name.equals("archive_mode")
-                            || name.equals("restore_command")
-                            || name.startsWith("recovery_target"))
-                    .isPresent();
-            (isOfRecovery ? ofRecovery : others).append(line);
+            String name = ConfigText.nameIn(line).orElse("");
+            if (name.startsWith("recovery_target")) {
+                target.append(line);
+            } else if (!name.equals("archive_mode") && !name.equals("restore_command")) {
+                others.append(line);
+            }
         }
         if (laidAside.isEmpty()) {
             laidAside = Optional.of(others.toString());
         }
-        on.writer().write(file, RawText.bytes(ofRecovery.toString()));
+        on.writer().write(file, RawText.bytes(target.toString()));
     }
 
-    boolean isRunning(Deadline deadline) throws OperationFailed, InterruptedException {
-        return on.programs()
-                .run("pg_ctl", List.of("status", "-D", data.toString()), deadline)
-                .isSuccess();
-    }
-
-    /** Its last words. */
-    String complaint() throws IOException {
-        if (Files.notExists(log)) {
-            return "it has written no log";
+    /**
+     * While it runs.
+     *
+     * @param failure begins the message
+     * @throws OperationFailed with its last words when it has ended
+     */
+    void await(String failure, Deadline deadline, Deadline.Condition condition)
+            throws IOException, OperationFailed, InterruptedException {
+        deadline.await(
+                "for the restored data", POLL, () -> processes.postmaster().isEmpty() || condition.holds());
+        if (processes.postmaster().isEmpty()) {
+            throw new OperationFailed(failure + ": " + complaint());
         }
-        List<String> lines = RawText.readable(RawText.read(log)).lines().toList();
-        return lines.stream()
-                .filter(line -> line.contains("FATAL:") || line.contains("PANIC:"))
-                .reduce((earlier, later) -> later)
-                .orElse(lines.isEmpty() ? "it has written no log" : lines.get(lines.size() - 1));
     }
 
+    /** The last segment that its supply names has been replayed to its end. */
+    boolean hasReplayedAll() {
+        return WalSupply.isReplayed(work);
+    }
+
+    private String complaint() throws IOException {
+        Optional<String> refusal = WalSupply.refusal(work);
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        return lastInLog(Pattern.compile("(?:FATAL|PANIC): +(.*)")).orElse("its log does not say why")
+                + lastSegment()
+                        .map(name -> "; the last segment that it got is " + name)
+                        .orElse("");
+    }
+
+    /** That came from the archive. */
+    Optional<String> lastSegment() throws IOException {
+        return lastInLog(Pattern.compile("restored log file \"(" + WalSegments.NAME + ")\""));
+    }
+
+    /** The first group of the last match. */
+    Optional<String> lastInLog(Pattern wanted) throws IOException {
+        try (Stream<String> lines = Files.lines(log(), StandardCharsets.ISO_8859_1)) {
+            return lines.map(wanted::matcher)
+                    .filter(Matcher::find)
+                    .map(found -> RawText.readable(found.group(1)))
+                    .reduce((earlier, later) -> later);
+        }
+    }
+
+    private Path log() {
+        return work.resolve("postgresql.log");
+    }
+
+    /** One of PostgreSQL's programs for clients, as its superuser. */
+    ProgramRun client(String program, List<String> arguments, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        List<String> all = new ArrayList<>(List.of(
+                "--host=" + on.files().socketDirectory(),
+                "--port=" + use.port,
+                "--username=" + on.settings().superuser()));
+        all.addAll(arguments);
+        return programs(deadline).run(program, all, deadline);
+    }
+
+    /** Empty while it lets no session begin. */
+    Optional<String> ask(String query, Deadline deadline) throws OperationFailed, InterruptedException {
+        ProgramRun run = client("psql", List.of("-AtXqc", query, "postgres"), deadline);
+        return run.isSuccess() ? Optional.of(run.output().strip()) : Optional.empty();
+    }
+
+    /** In order. */
     void stop(Deadline deadline) throws OperationFailed, InterruptedException {
-        String unused = on.programs()
-                .output(
-                        "pg_ctl",
-                        List.of(
-                                "stop",
-                                "-D",
-                                data.toString(),
-                                "-m",
-                                "fast",
-                                "-w",
-                                "-t",
-                                String.valueOf(deadline.remainingSeconds())),
-                        deadline);
+        String seconds = String.valueOf(deadline.remainingSeconds());
+        String unused = programs(deadline)
+                .output("pg_ctl", List.of("stop", "-D", data.toString(), "-m", "fast", "-w", "-t", seconds), deadline);
     }
 
-    /** The data are as if another server had used them. */
-    void tidy() throws IOException {
+    /** Ends it at once, also one that an earlier agent has started. The data are as if another server had used them. */
+    void end() throws IOException, InterruptedException {
+        try {
+            if (processes.postmaster().isPresent()) {
+                stopAtOnce(Deadline.in(TO_END));
+            }
+        } finally {
+            boolean unused = processes.endAll(TO_END);
+        }
         if (laidAside.isPresent() && Files.isDirectory(data)) {
-            on.writer().write(data.resolve(AUTO_CONFIG), RawText.bytes(laidAside.get()));
+            on.writer().write(data.resolve(ServerFiles.AUTO_CONFIG), RawText.bytes(laidAside.get()));
             on.writer().delete(data.resolve("postmaster.opts"));
         }
-        on.writer().delete(config);
-        on.writer().delete(hba);
-        on.writer().delete(log);
+        removeWork();
+    }
+
+    /** Unlike a kill it leaves no shared memory behind. */
+    private void stopAtOnce(Deadline deadline) throws IOException, InterruptedException {
+        try {
+            ProgramRun unused = programs(deadline)
+                    .run("pg_ctl", List.of("stop", "-D", data.toString(), "-m", "immediate", "-w"), deadline);
+        } catch (OperationFailed e) {
+            throw new IOException("the server on " + data + " cannot be stopped: " + e.getMessage(), e);
+        }
+    }
+
+    private void removeWork() throws IOException {
+        if (Files.exists(work)) {
+            FileTree.remove(work);
+        }
     }
 }

@@ -13,18 +13,22 @@ import io.quorate.agent.process.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Backups of one server by pgBackRest. Of a whole cluster: BackupIT of module deploy. */
+/** Backups of one server by pgBackRest, into an encrypted repository. Of a whole cluster: BackupIT and RestoreIT of module deploy. */
 class ServerBackupsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -32,6 +36,7 @@ class ServerBackupsIT {
     private TestServer a;
     private TestServer b;
     private Path repository;
+    private Path ownFile;
     private BackupPlan plan;
 
     @BeforeEach
@@ -41,20 +46,42 @@ class ServerBackupsIT {
         b = servers.node(1);
         repository = servers.root().resolve("repository");
         TestServers.makeDirectory(repository);
-        String stanza = "test-" + ProcessHandle.current().pid();
-        plan = BackupPlan.of(Map.of("backup.stanza", stanza, "backup.repository", repository.toString()))
-                .orElseThrow();
-        for (TestServer each : List.of(a, b)) {
-            Files.writeString(
-                    each.settings().userConfig(),
-                    "archive_mode = on\narchive_command = 'pgbackrest --stanza=" + stanza + " --repo1-path="
-                            + repository + " --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\"'\n",
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.APPEND);
-            each.done(each.server().initialise(LIMIT));
-        }
+        ownFile = Files.writeString(
+                servers.root().resolve("pgbackrest.conf"),
+                "[global]\nrepo1-cipher-type=aes-256-cbc\nrepo1-cipher-pass=secret\ncompress-type=lz4\nrepo1-bundle=y\n"
+                        + "log-level-file=off\nlock-path=" + repository + "/locks\n");
+        plan = plan(Map.of());
+        archiving(a);
         serve(a);
         a.execute("CREATE TABLE t AS SELECT generate_series(1, 1000) AS id");
+    }
+
+    /** With a database system of its own. */
+    private void serve(TestServer server) {
+        server.done(server.server().initialise(LIMIT));
+        server.done(server.server().startFenced(LIMIT));
+        servers.promote(server, 2);
+    }
+
+    private BackupPlan plan(Map<String, String> more) {
+        Map<String, String> all = new HashMap<>(Map.of(
+                "backup.stanza",
+                "test",
+                "backup.repository",
+                repository.toString(),
+                "backup.config",
+                ownFile.toString()));
+        all.putAll(more);
+        return BackupPlan.of(all).orElseThrow();
+    }
+
+    private void archiving(TestServer server) throws IOException {
+        Files.writeString(
+                server.settings().userConfig(),
+                "archive_mode = on\narchive_command = 'pgbackrest " + String.join(" ", plan.whereabouts())
+                        + " --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\"'\n",
+                StandardOpenOption.CREATE,
+                StandardOpenOption.APPEND);
     }
 
     @AfterEach
@@ -62,106 +89,171 @@ class ServerBackupsIT {
         servers.close();
     }
 
-    private void serve(TestServer server) {
-        server.done(server.server().startFenced(LIMIT));
-        servers.promote(server, 2);
-    }
-
     private static ServerBackups backups(TestServer server) {
         return server.server().upkeep().backups();
     }
 
+    private Optional<String> keep() throws IOException, InterruptedException {
+        return backups(a)
+                .keep(plan, Set.of(), Optional.empty(), phase -> {}, LIMIT)
+                .made();
+    }
+
+    private String prove() throws IOException, InterruptedException {
+        try {
+            return backups(a).prove(plan, phase -> {}, LIMIT);
+        } finally {
+            assertThat(backups(a).isProofLeft()).isFalse();
+        }
+    }
+
+    /** Returns the segment, when the archive has it. */
+    private String archived(String statement) {
+        a.execute(statement);
+        String segment = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
+        servers.await(
+                () -> Files.exists(a.dataFile("pg_wal/archive_status/" + segment + ".done")),
+                () -> segment + " is archived");
+        return segment;
+    }
+
+    private Path inRepository(String segment) throws IOException {
+        try (Stream<Path> all = Files.walk(repository)) {
+            return all.filter(file -> file.getFileName().toString().startsWith(segment + "-"))
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
+    private ActionResult<List<String>> restoreOnB(String wish) throws InterruptedException {
+        return new FreshRestore(b.settings(), b.account(), RestorePoint.of(plan, wish)).run(phase -> {});
+    }
+
     @Test
-    void the_first_backup_is_made_at_once_and_a_new_host_gets_all_that_the_archive_has() throws Exception {
-        assertThat(backups(a).keep(plan, Set.of(), LIMIT))
-                .hasValueSatisfying(made -> assertThat(made).startsWith("made the backup 2"));
-        assertThat(backups(a).keep(plan, Set.of(), LIMIT))
-                .as("nothing else is due")
-                .isEmpty();
-        a.execute("INSERT INTO t SELECT generate_series(1001, 1500)");
-        a.execute("SELECT pg_switch_wal()");
+    void a_backup_is_proved_and_restored_on_a_new_host_and_neither_passes_over_a_gap() throws Exception {
+        a.execute("CREATE EXTENSION amcheck");
+        assertThat(keep()).hasValueSatisfying(made -> assertThat(made).startsWith("made the backup 2"));
+        assertThat(keep()).as("nothing else is due").isEmpty();
+        Path first = inRepository(archived("INSERT INTO t SELECT generate_series(1001, 1200)"));
+        String last = archived("INSERT INTO t SELECT generate_series(1201, 1500)");
+        Path aside = Files.move(first, repository.resolve("aside"));
+
+        assertThatThrownBy(this::prove).hasMessageContaining("cannot be replayed up to " + last);
+        assertThat(backups(a).lastProof()).isEmpty();
+        assertThat(b.failed(restoreOnB("latest"))).contains("the archive has a gap", last);
+        Files.writeString(first, "damaged");
+        assertThat(b.failed(restoreOnB("latest"))).contains("cannot be read from the archive");
+
+        Files.move(aside, first, StandardCopyOption.REPLACE_EXISTING);
         String label = backups(a).list(plan, LIMIT).all().get(0).label();
-
-        List<String> phases = new ArrayList<>();
-        assertThat(backups(a).prove(plan, phases::add, LIMIT)).contains(label);
+        assertThat(prove()).contains(label, "read every row of", "pg_amcheck found no damage");
         assertThat(backups(a).lastProof().map(Proof::label)).contains(label);
-        assertThat(phases).contains("replaying WAL", "reading every row");
-        assertThat(Files.exists(a.settings().data().resolveSibling("data.proving")))
-                .isFalse();
-
-        TestServers.delete(b.settings().data());
-        ActionResult<List<String>> restored =
-                new FreshRestore(b.settings(), b.account(), RestorePoint.of(plan, "latest")).run(phases::add);
-        assertThat(restored).isInstanceOf(ActionResult.Done.class);
+        b.done(restoreOnB("latest"));
+        assertThat(b.dataFile("pg_wal/archive_status/00000003.history.ready"))
+                .as("else the next restore ends before it")
+                .exists();
         b.restartAgent();
         b.done(b.server().startFenced(LIMIT));
         assertThat(b.query("SELECT count(*) FROM t")).containsExactly("1500");
-        assertThat(new FreshRestore(b.settings(), b.account(), RestorePoint.of(plan, "latest")).run(phases::add))
-                .isInstanceOfSatisfying(
-                        ActionResult.Failed.class,
-                        failed -> assertThat(failed.reason()).contains("there are data in"));
+        assertThat(b.failed(restoreOnB("latest"))).contains("there are data in");
     }
 
-    /** As people have it before Quorate. Nothing is made anew. */
     @Test
-    void a_stanza_that_is_there_already_goes_on() throws Exception {
-        List<String> options = List.of(
-                "pgbackrest",
-                "--stanza=" + plan.stanza(),
-                "--repo1-path=" + repository,
-                "--pg1-path=" + a.settings().data(),
-                "--pg1-port=" + a.settings().port(),
-                "--pg1-socket-path=" + a.settings().state().resolve("socket"),
-                "--pg1-user=" + a.settings().superuser());
-        byHand(options, "stanza-create");
-        byHand(
-                options,
-                "backup",
-                "--start-fast",
-                "--repo1-retention-full=2",
-                "--exclude=recovery.signal",
-                "--exclude=standby.signal");
+    void a_proof_never_writes_into_a_tablespace_that_was_made_after_the_backup() throws Exception {
+        assertThat(keep()).isPresent();
+        Path place = servers.root().resolve("fast");
+        TestServers.makeDirectory(place);
+        a.execute("CREATE TABLESPACE fast LOCATION '" + place + "'");
+        String made = archived("CREATE TABLE f TABLESPACE fast AS SELECT generate_series(1, 10) AS id");
 
-        assertThat(backups(a).keep(plan, Set.of(), LIMIT)).isEmpty();
-        assertThat(backups(a).backUp(plan, Set.of(), "incr", phase -> {}, LIMIT))
-                .contains("F_");
-        assertThat(backups(a).list(plan, LIMIT).all())
-                .extracting(StoredBackup::type)
-                .containsExactly("full", "incr");
+        assertThatThrownBy(this::prove).hasMessageContaining(made + " makes a tablespace");
+
+        assertThat(keep()).as("a backup is due for it").isPresent();
+        assertThat(keep()).isEmpty();
+        assertThat(prove()).contains("read every row");
     }
 
-    private void byHand(List<String> options, String... command) throws IOException, InterruptedException {
+    @Test
+    @Tag("slow")
+    void a_proof_finds_a_page_that_cannot_be_read() throws Exception {
+        a.execute("CHECKPOINT");
+        Path table = a.dataFile(a.query("SELECT pg_relation_filepath('t')").get(0));
+        Files.writeString(table, "x".repeat(100), StandardOpenOption.WRITE);
+        assertThat(keep()).isPresent();
+
+        assertThatThrownBy(this::prove).hasMessageContaining("cannot be read").hasMessageContaining("invalid page");
+    }
+
+    /** As people have it before Quorate. Nothing is made anew, and nothing removed. */
+    @Test
+    @Tag("slow")
+    void a_stanza_that_is_there_already_goes_on_with_all_its_backups() throws Exception {
+        byHand("stanza-create");
+        for (int i = 0; i < 3; i++) {
+            byHand("backup", "--type=full", "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal");
+        }
+
+        assertThat(keep()).isEmpty();
+        assertThat(backups(a)
+                        .keep(plan, Set.of(), Optional.of("incr"), phase -> {}, LIMIT)
+                        .present())
+                .extracting(StoredBackup::type)
+                .containsExactly("full", "full", "full", "incr");
+        assertThat(prove()).contains("I: restored it");
+    }
+
+    private void byHand(String... command) throws IOException, InterruptedException {
         List<String> all = new ArrayList<>(a.account().commandPrefix());
-        all.addAll(options);
+        all.add("pgbackrest");
+        all.addAll(plan.whereabouts());
+        reaching("pg1", a).forEach(option -> all.add("--" + option));
         all.addAll(List.of(command));
         ProgramRun run = new Programs().run(all, Map.of(), LIMIT);
         assertThat(run.isSuccess()).as(run.summary()).isTrue();
     }
 
-    @Test
-    void backups_of_another_database_are_left_alone_unless_the_cluster_had_it_before() throws Exception {
-        Optional<String> first = backups(a).keep(plan, Set.of(), LIMIT);
-        assertThat(first).isPresent();
-        long systemOfA = a.look().systemIdentifier().orElseThrow();
-        serve(b);
-
-        assertThatThrownBy(() -> backups(b).keep(plan, Set.of(), LIMIT))
-                .hasMessageContaining("belongs to another database system")
-                .hasMessageContaining("--stanza");
-
-        assertThat(backups(b).keep(plan, Set.of(systemOfA), LIMIT)).isPresent();
-        assertThat(backups(b).list(plan, LIMIT).all())
-                .extracting(StoredBackup::system)
-                .doesNotHaveDuplicates()
-                .hasSize(2);
+    private static List<String> reaching(String name, TestServer server) {
+        return List.of(
+                name + "-path=" + server.settings().data(),
+                name + "-port=" + server.settings().port(),
+                name + "-socket-path=" + server.settings().state().resolve("socket"),
+                name + "-user=" + server.settings().superuser());
     }
 
     @Test
-    void what_pgbackrest_refuses_is_told_in_its_words() {
-        BackupPlan elsewhere = BackupPlan.of(Map.of("backup.stanza", "x", "backup.repository", "/proc/nowhere"))
-                .orElseThrow();
-        assertThatThrownBy(() -> backups(a).keep(elsewhere, Set.of(), LIMIT))
-                .hasMessageContaining("pgbackrest")
-                .hasMessageContaining("/proc/nowhere");
+    @Tag("slow")
+    void a_standby_is_copied_where_pgbackrest_reaches_one_and_else_the_primary() throws Exception {
+        Files.writeString(
+                ownFile, "[test]\n" + String.join("\n", reaching("pg2", b)) + "\n", StandardOpenOption.APPEND);
+        plan = plan(Map.of("backup.from_standby", "on"));
+        assertThat(keep()).hasValueSatisfying(made -> assertThat(made).endsWith("F"));
+
+        servers.makeStandby(b, a);
+        assertThat(backups(a)
+                        .keep(plan, Set.of(), Optional.of("full"), phase -> {}, LIMIT)
+                        .made())
+                .hasValueSatisfying(made -> assertThat(made).endsWith("F from a standby"));
+        assertThat(prove()).contains("read every row");
+    }
+
+    @Test
+    @Tag("slow")
+    void backups_of_another_database_are_left_alone_unless_the_cluster_had_it_before() throws Exception {
+        assertThat(keep()).isPresent();
+        long systemOfA = a.look().systemIdentifier().orElseThrow();
+        archiving(b);
+        serve(b);
+
+        assertThatThrownBy(() -> backups(b).keep(plan, Set.of(), Optional.empty(), phase -> {}, LIMIT))
+                .hasMessageContaining("belongs to another database system")
+                .hasMessageContaining("--stanza");
+
+        assertThat(backups(b)
+                        .keep(plan(Map.of("backup.keep", "1")), Set.of(systemOfA), Optional.empty(), phase -> {}, LIMIT)
+                        .made())
+                .isPresent();
+        assertThat(backups(b).list(plan, LIMIT).all())
+                .extracting(StoredBackup::isFormer)
+                .containsExactly(true, false);
     }
 }

@@ -121,6 +121,19 @@ class UpgradePlacesTest {
         assertThat(kept()).isEmpty();
     }
 
+    /** It has the cluster's identifier, too. */
+    @Test
+    void a_backup_whose_recovery_was_broken_off_never_takes_the_place() throws Exception {
+        system(on.files().upgrading(), "14", OLD);
+        places.begin(Optional.of(14));
+        places.moveOld();
+
+        settle(OLD, true);
+
+        assertInUse("15");
+        assertThat(kept()).isEmpty();
+    }
+
     @Test
     void while_the_log_may_yet_name_the_new_data_neither_is_started() throws Exception {
         upgradeTo18();

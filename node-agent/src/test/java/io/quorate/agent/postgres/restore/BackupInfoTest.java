@@ -1,10 +1,13 @@
 package io.quorate.agent.postgres.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.postgres.StoredBackup;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Optional;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class BackupInfoTest {
@@ -32,12 +35,47 @@ class BackupInfoTest {
                         "20261223-104711F",
                         "full",
                         7722449126828784897L,
+                        false,
                         Instant.ofEpochSecond(1798022831),
                         Instant.ofEpochSecond(1798022834),
+                        Optional.empty(),
                         30607253,
                         4078156,
                         true));
         assertThat(info.lastSegment()).contains("000000070000000000000012");
+    }
+
+    /** The way back from a restore: the same system is in the stanza twice. */
+    @Test
+    void backups_of_before_are_former_ones_also_of_the_same_system() throws IOException {
+        BackupInfo info = BackupInfo.parse(TWO_SYSTEMS.replace(
+                "\"version\":\"15\"}],", "\"version\":\"15\"},{\"id\":3,\"system-id\":7722449001220116543}],"));
+        assertThat(info.backups()).hasSize(2);
+        assertThat(info.present()).isEmpty();
+        assertThat(info.lastSegment()).isEmpty();
+    }
+
+    @Test
+    void a_repository_that_cannot_be_read_is_no_empty_one() {
+        assertThatThrownBy(() -> BackupInfo.parse(
+                        "[{\"repo\":[{\"status\":{\"code\":99,\"message\":\"[PathOpenError] denied\"}}]}]"))
+                .hasMessageContaining("denied");
+        assertThatThrownBy(() -> BackupInfo.parse("")).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void whatever_is_cut_out_or_changed_is_read_or_refused() {
+        Random random = new Random(21);
+        for (int i = 0; i < 2_000; i++) {
+            StringBuilder text = new StringBuilder(TWO_SYSTEMS);
+            int at = random.nextInt(text.length());
+            text.replace(at, at + random.nextInt(4), String.valueOf("09F-.e\"[{ ".charAt(random.nextInt(10))));
+            try {
+                assertThat(BackupInfo.parse(text.toString()).backups()).hasSizeLessThan(3);
+            } catch (IOException refused) {
+                assertThat(refused).hasMessageMatching("(?s).+");
+            }
+        }
     }
 
     @Test

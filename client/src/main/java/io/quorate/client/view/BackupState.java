@@ -1,0 +1,111 @@
+package io.quorate.client.view;
+
+import io.quorate.proto.v1.BackupFigures;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.NodeStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/**
+ * What the nodes say of backups, dumps and the archive, taken together. Ages are milliseconds; what nobody knows is empty.
+ *
+ * @param areWanted the settings of all nodes ask for backups
+ * @param archiveLag bytes of the primary's WAL that its archive lacks; empty without one
+ * @param work what nodes do now, for people
+ * @param alarms by their names, such as {@code proof_failed}
+ */
+public record BackupState(
+        boolean areWanted,
+        Optional<Long> backupAge,
+        Optional<Long> proofAge,
+        Optional<Long> dumpAge,
+        Optional<Long> archiveLag,
+        List<String> work,
+        List<String> alarms) {
+    private static final long SECOND = 1_000;
+    private static final long MINUTE = 60 * SECOND;
+    private static final long HOUR = 60 * MINUTE;
+    private static final long DAY = 24 * HOUR;
+
+    /** Empty where there are neither backups nor dumps, and no archive is stuck. */
+    public static Optional<BackupState> of(ClusterStatus status) {
+        List<MemberStatus> telling = new ArrayList<>();
+        for (MemberStatus member : status.getMembersList()) {
+            if (member.getStatus().hasBackups()) {
+                telling.add(member);
+            }
+        }
+        return telling.isEmpty() ? Optional.empty() : Optional.of(of(status, telling));
+    }
+
+    /** A proof of a node that is gone has been made all the same; one of other data says nothing. */
+    private static BackupState of(ClusterStatus status, List<MemberStatus> telling) {
+        List<MemberStatus> present = telling.stream()
+                .filter(member -> member.getStatus().getSystemIdentifier() == status.getSystemIdentifier())
+                .toList();
+        List<NodeStatus> heard = telling.stream()
+                .filter(MemberStatus::getReachable)
+                .map(MemberStatus::getStatus)
+                .toList();
+        return new BackupState(
+                heard.stream().anyMatch(node -> node.getBackups().getWanted()),
+                least(present, BackupFigures::hasBackupAgeMs, BackupFigures::getBackupAgeMs),
+                least(present, BackupFigures::hasProofAgeMs, BackupFigures::getProofAgeMs),
+                least(present, BackupFigures::hasDumpAgeMs, BackupFigures::getDumpAgeMs),
+                archiveLag(status),
+                heard.stream()
+                        .flatMap(node ->
+                                node.getBackups().getWorkList().stream().map(work -> node.getNode() + " " + work))
+                        .toList(),
+                heard.stream()
+                        .flatMap(node -> node.getBackups().getAlarmsList().stream())
+                        .distinct()
+                        .toList());
+    }
+
+    private static Optional<Long> least(
+            List<MemberStatus> members, Predicate<BackupFigures> isKnown, ToLongFunction<BackupFigures> age) {
+        return members.stream()
+                .filter(member -> isKnown.test(member.getStatus().getBackups()))
+                .map(member -> age.applyAsLong(member.getStatus().getBackups()) + member.getAgeMs())
+                .min(Long::compareTo);
+    }
+
+    /** Bytes of the primary's WAL that its archive lacks; empty without one, and when that is not known. */
+    public static Optional<Long> archiveLag(ClusterStatus status) {
+        return status.getMembersList().stream()
+                .filter(member ->
+                        member.getReachable() && member.getMember().getName().equals(status.getPrimary()))
+                .map(MemberStatus::getStatus)
+                .filter(primary -> primary.hasArchived() && primary.getLsn() != 0)
+                .map(primary ->
+                        Math.max(0, primary.getLsn() - primary.getArchived().getLsn()))
+                .findFirst();
+    }
+
+    /** One line for people. */
+    public String words() {
+        List<String> parts = new ArrayList<>();
+        if (areWanted) {
+            parts.add("last backup: " + backupAge.map(BackupState::ago).orElse("none known"));
+            parts.add("last proved backup: " + proofAge.map(BackupState::ago).orElse("none"));
+        }
+        dumpAge.ifPresent(age -> parts.add("last dump: " + ago(age)));
+        archiveLag.ifPresent(bytes -> parts.add("archive lacks " + ByteText.of(bytes)));
+        return parts.isEmpty() ? "no backups" : String.join(", ", parts);
+    }
+
+    private static String ago(long age) {
+        if (age >= 2 * DAY) {
+            return age / DAY + " d ago";
+        }
+        if (age >= 2 * HOUR) {
+            return age / HOUR + " h ago";
+        }
+        return age >= 2 * MINUTE ? age / MINUTE + " min ago" : age / SECOND + " s ago";
+    }
+}

@@ -1,0 +1,223 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Restores that meet trouble. The ordinary one: {@link BackupIT}. */
+@Tag("slow")
+class RestoreIT {
+    private static final Duration LONG = Duration.ofMinutes(3);
+    private static final String ROWS = "SELECT string_agg(id::text, ' ' ORDER BY id) FROM t";
+
+    @TempDir
+    private Path folder;
+
+    private static ProgramRun restore(LocalCluster cluster, String state) {
+        return cluster.run("clusterctl", "restore", "--to=" + state, "--yes");
+    }
+
+    private static void restored(LocalCluster cluster, String state) {
+        ProgramRun run = restore(cluster, state);
+        assertThat(run.exitCode()).as(() -> run.output() + cluster.describe()).isZero();
+    }
+
+    private Path directoryOfServer() throws IOException {
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        return ServerAccount.newDirectory(folder);
+    }
+
+    @Test
+    void what_cannot_be_restored_leaves_the_present_data_in_use_and_says_what_can() throws IOException {
+        LocalCluster cluster = LocalCluster.up(1, Map.of());
+        try (BackupRepository backups = new BackupRepository(cluster)) {
+            backups.turnOn();
+            backups.sql("CREATE DATABASE shop");
+            backups.sql("CREATE TABLE t AS SELECT 1 AS id");
+            backups.sql("INSERT INTO t VALUES (2)");
+            String before = backups.sql("SELECT now()");
+            backups.sql("DROP DATABASE shop");
+            backups.sql("INSERT INTO t VALUES (3)");
+
+            assertThat(restore(cluster, Instant.now().plus(Duration.ofHours(1)).toString())
+                            .stderr())
+                    .contains("lies ahead");
+            String refusal = restore(cluster, before).stderr();
+            assertThat(refusal).contains("drops the database shop", "PostgreSQL is in use as before");
+            assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
+
+            restored(cluster, refusal.replaceFirst("(?s).*--to '([^']+)'.*", "$1"));
+            assertThat(backups.sql(ROWS)).isEqualTo("1");
+            assertThat(backups.sql("SELECT datconnlimit FROM pg_database WHERE datname = 'shop'"))
+                    .isEqualTo("-1");
+        }
+    }
+
+    @Test
+    void tablespaces_come_back_beside_the_present_ones_and_so_does_the_way_back() throws IOException {
+        LocalCluster cluster = LocalCluster.up(1, Map.of());
+        try (BackupRepository backups = new BackupRepository(cluster)) {
+            backups.sql("CREATE TABLESPACE early LOCATION '" + directoryOfServer() + "'");
+            backups.sql("CREATE TABLE t TABLESPACE early AS SELECT 1 AS id");
+            backups.turnOn();
+            backups.sql("INSERT INTO t VALUES (2)");
+            String before = backups.sql("SELECT now()");
+            backups.sql("INSERT INTO t VALUES (3)");
+            backups.awaitArchived();
+            int made = backups.labels().size();
+            backups.sql("CREATE TABLESPACE late LOCATION '" + directoryOfServer() + "'");
+            cluster.awaitThat(
+                    "the tablespace has a backup", LONG, () -> backups.labels().size() > made);
+
+            restored(cluster, before);
+            assertThat(backups.sql(ROWS)).isEqualTo("1 2");
+            cluster.awaitThat(
+                    "the restored data have one", LONG, () -> backups.labels().size() > made + 1);
+
+            cluster.succeed("clusterctl", "upgrade-server", "--back", "--yes");
+            assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
+            cluster.awaitThat(
+                    "so have those of before", LONG, () -> backups.labels().size() > made + 2);
+            backups.sql("INSERT INTO t VALUES (4)");
+            restored(cluster, "latest");
+            assertThat(backups.sql(ROWS)).isEqualTo("1 2 3 4");
+        }
+    }
+
+    @Test
+    void an_archive_that_is_stuck_is_an_alarm_and_costs_a_restore_no_row() throws IOException {
+        LocalCluster cluster = LocalCluster.up(1, Map.of());
+        try (BackupRepository backups = new BackupRepository(cluster)) {
+            backups.turnOn();
+            cluster.succeed("clusterctl", "settings", "set", "archive_command=false");
+            backups.sql("CREATE TABLE t AS SELECT 1 AS id");
+            backups.sql("SELECT pg_switch_wal()");
+            backups.sql("INSERT INTO t VALUES (2)");
+
+            cluster.awaitThat(
+                    "the status tells it",
+                    LONG,
+                    () -> cluster.run("clusterctl", "status", "--output=json")
+                            .stdout()
+                            .contains("archive_stuck"));
+            assertThat(cluster.run("clusterctl", "status", "--output=json")
+                            .json()
+                            .path("problems")
+                            .toString())
+                    .contains("the WAL archive takes nothing", "archive_command: mend that");
+            assertThat(cluster.run("clusterctl", "check", "--nagios", "archive").stdout())
+                    .contains("WARNING", "the archive lacks");
+            restored(cluster, "latest");
+            assertThat(backups.sql(ROWS)).isEqualTo("1 2");
+        }
+    }
+
+    /** By the directory that is there at that step: the backup is copied, the data leave their place, WAL is replayed. */
+    @ParameterizedTest
+    @CsvSource({
+        "data.upgrading/base, agent",
+        "data.before-upgrade, agent",
+        "data.upgrading/postmaster.pid, agent",
+        "data.upgrading/postmaster.pid, host"
+    })
+    void an_agent_that_is_killed_in_a_restore_leaves_one_whole_state(String sign, String part) throws IOException {
+        LocalCluster cluster = LocalCluster.up(1, Map.of());
+        try (BackupRepository backups = new BackupRepository(cluster)) {
+            backups.turnOn();
+            backups.sql("CREATE TABLE t AS SELECT 1 AS id");
+            backups.sql("CREATE TABLE ballast AS SELECT generate_series(1, 1000000) AS id");
+            String before = backups.sql("SELECT now()");
+            backups.sql("INSERT INTO t VALUES (2)");
+
+            CompletableFuture<ProgramRun> broken = CompletableFuture.supplyAsync(() -> restore(cluster, before));
+            cluster.awaitThat(
+                    "there is " + sign,
+                    LONG,
+                    () -> Files.exists(cluster.node("n1").resolve(sign)));
+            cluster.crash("n1", part);
+            assertThat(broken.join().exitCode()).isNotZero();
+            cluster.start("n1");
+            cluster.awaitWhole(LONG);
+
+            assertThat(backups.sql(ROWS)).isEqualTo("1 2");
+            restored(cluster, before);
+            assertThat(backups.sql(ROWS)).isEqualTo("1");
+        }
+    }
+
+    @Test
+    void a_primary_that_was_lost_before_the_restore_is_never_elected_with_its_data() throws IOException {
+        LocalCluster cluster = LocalCluster.up(3, Map.of());
+        try (BackupRepository backups = new BackupRepository(cluster)) {
+            backups.turnOn();
+            backups.sql("CREATE TABLE t AS SELECT 1 AS id");
+            String before = backups.sql("SELECT now()");
+            backups.sql("INSERT INTO t VALUES (2)");
+            String absent = cluster.status().primary().orElseThrow();
+            cluster.crash(absent, "host");
+
+            restored(cluster, before);
+            backups.sql("INSERT INTO t VALUES (3)");
+            cluster.start(absent);
+            cluster.awaitWhole(LONG);
+            cluster.succeed("clusterctl", "switchover", "--to", absent, "--yes");
+
+            assertThat(backups.sql(ROWS)).isEqualTo("1 3");
+        }
+    }
+
+    @Test
+    void a_cluster_that_is_founded_on_a_backup_has_its_settings_and_goes_on_with_its_archive() throws IOException {
+        LocalCluster lost = LocalCluster.up(1, Map.of());
+        try (BackupRepository backups = new BackupRepository(lost)) {
+            lost.succeed("clusterctl", "settings", "set", "work_mem=7MB", "--add-slot", "barman");
+            backups.turnOn();
+            backups.sql("CREATE ROLE clerk; CREATE TABLE public.t AS SELECT 1 AS id");
+            backups.awaitArchived();
+            String repository = "--repository=" + backups.sql("SHOW backup.repository");
+            String stanza = "--stanza=" + backups.sql("SHOW backup.stanza");
+            lost.crash("n1", "host");
+            LocalCluster.remove(lost.data("n1"));
+
+            ProgramRun run = lost.restoreData("n1", repository, stanza);
+            assertThat(run.exitCode()).as(run::output).isZero();
+            Path data = Files.move(lost.data("n1"), directoryOfServer().resolve("data"));
+            try (LocalCluster next = LocalCluster.adopting(data, 1)) {
+                next.awaitWhole(LONG);
+                assertThat(sql(next, "SELECT current_setting('work_mem'), to_regrole('clerk')"))
+                        .isEqualTo("7MB|clerk");
+                next.awaitThat(
+                        "the slot is there",
+                        LONG,
+                        () -> sql(next, "SELECT slot_name FROM pg_replication_slots")
+                                .equals("barman"));
+                sql(next, "INSERT INTO t VALUES (2)");
+                String segment = sql(next, "SELECT pg_walfile_name(pg_switch_wal())");
+                next.awaitThat(
+                        "it is archived",
+                        LONG,
+                        () -> sql(next, "SELECT last_archived_wal >= '" + segment + "' FROM pg_stat_archiver")
+                                .equals("t"));
+                next.succeed("down");
+            }
+            assertThat(backups.restoredIds("t", List.of("--archive-mode=off"))).containsExactly(1L, 2L);
+        }
+    }
+
+    private static String sql(LocalCluster cluster, String query) {
+        return cluster.succeed("psql", "PRIMARY", "-AtXqc", query).stdout().strip();
+    }
+}

@@ -1,0 +1,45 @@
+package io.quorate.agent.peer;
+
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.BackupReport;
+import io.quorate.proto.v1.BackupFigures;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** What a node knows of backups, to and from its protobuf form. Stateless. */
+final class BackupReportCodec {
+    private BackupReportCodec() {}
+
+    static BackupFigures encode(BackupReport report) {
+        BackupFigures.Builder message = BackupFigures.newBuilder()
+                .setWanted(report.areWanted())
+                .addAllWork(report.work())
+                .addAllAlarms(
+                        report.alarms().stream().sorted().map(BackupAlarm::word).toList());
+        report.backupAge().map(Duration::toMillis).ifPresent(message::setBackupAgeMs);
+        report.proofAge().map(Duration::toMillis).ifPresent(message::setProofAgeMs);
+        report.dumpAge().map(Duration::toMillis).ifPresent(message::setDumpAgeMs);
+        report.repositoryFree().ifPresent(message::setRepositoryFreeBytes);
+        return message.build();
+    }
+
+    /** The alarm of a later release is passed over: it is among the node's problems, too. */
+    static BackupReport decode(BackupFigures message) {
+        return new BackupReport(
+                message.getWanted(),
+                age(message.hasBackupAgeMs(), message.getBackupAgeMs()),
+                age(message.hasProofAgeMs(), message.getProofAgeMs()),
+                age(message.hasDumpAgeMs(), message.getDumpAgeMs()),
+                message.hasRepositoryFreeBytes() ? Optional.of(message.getRepositoryFreeBytes()) : Optional.empty(),
+                message.getWorkList(),
+                Arrays.stream(BackupAlarm.values())
+                        .filter(alarm -> message.getAlarmsList().contains(alarm.word()))
+                        .collect(Collectors.toSet()));
+    }
+
+    private static Optional<Duration> age(boolean isKnown, long milliseconds) {
+        return isKnown ? Optional.of(Duration.ofMillis(Math.max(0, milliseconds))) : Optional.empty();
+    }
+}

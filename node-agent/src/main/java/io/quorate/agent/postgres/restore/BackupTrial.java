@@ -1,0 +1,106 @@
+package io.quorate.agent.postgres.restore;
+
+import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.ProgramRun;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** What speaks against a plan for backups on this host, before anything relies on it. */
+public final class BackupTrial {
+    private static final Pattern VERSION = Pattern.compile("pgBackRest ([0-9]{1,4}(\\.[0-9]{1,4}){1,2})");
+    private static final String OLDEST = "2.45";
+    private static final String WITH_SFTP = "2.46";
+    /** By pgBackRest's release notes; by the major release of PostgreSQL. */
+    private static final NavigableMap<Integer, String> NEEDED =
+            new TreeMap<>(Map.of(0, OLDEST, 16, "2.46", 17, "2.53.1", 18, "2.55"));
+
+    private final ServerContext on;
+    private final BackupPlan plan;
+
+    public BackupTrial(ServerContext on, BackupPlan plan) {
+        this.on = on;
+        this.plan = plan;
+    }
+
+    /** A sentence with the remedy; empty when this host can make and restore backups so. */
+    public Optional<String> obstacle(Deadline deadline) throws InterruptedException {
+        Optional<String> ofProgram = ofProgram(deadline);
+        if (ofProgram.isPresent()) {
+            return ofProgram;
+        }
+        try {
+            Optional<String> ofDirectory = plan.repository().isPresent()
+                    ? unwritable(on, plan.repository().get(), deadline)
+                    : Optional.empty();
+            return ofDirectory.isPresent() ? ofDirectory : ofStanza(deadline);
+        } catch (IOException | OperationFailed e) {
+            String words = String.valueOf(e.getMessage());
+            return Optional.of(
+                    words.contains("sftp") && words.contains("not allowed")
+                            ? "a repository by SFTP needs pgBackRest " + WITH_SFTP + " or later (" + words + ")"
+                            : words);
+        }
+    }
+
+    /** Whether pgBackRest is installed, and knows this release of PostgreSQL. */
+    public Optional<String> ofProgram(Deadline deadline) throws InterruptedException {
+        String missing = "pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest)";
+        try {
+            ProgramRun run = on.programs().other(List.of(PgBackRest.PROGRAM, "version"), deadline, line -> {});
+            Matcher version = VERSION.matcher(run.output());
+            return version.find()
+                    ? tooOld(
+                            version.group(1),
+                            DataDirectoryLook.majorVersion(on.files().data()).orElse(0))
+                    : Optional.of(missing + ": pgbackrest version " + run.summary());
+        } catch (OperationFailed notStarted) {
+            return Optional.of(missing);
+        }
+    }
+
+    static Optional<String> tooOld(String installed, int release) {
+        String needed = Objects.requireNonNull(NEEDED.floorEntry(release)).getValue();
+        return Arrays.compare(numbers(installed), numbers(needed)) >= 0
+                ? Optional.empty()
+                : Optional.of("pgBackRest is " + installed + ": "
+                        + (needed.equals(OLDEST) ? "Quorate" : "PostgreSQL " + release) + " needs " + needed
+                        + " or later");
+    }
+
+    private static int[] numbers(String version) {
+        return Arrays.stream(version.split("\\.", -1))
+                .mapToInt(Integer::parseInt)
+                .toArray();
+    }
+
+    /** One that is missing is not made: its volume may not be mounted. */
+    public static Optional<String> unwritable(ServerContext on, String directory, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        List<String> trial = List.of("/bin/sh", "-c", "test -d \"$0\" && test -w \"$0\"", directory);
+        return on.programs().other(trial, deadline, line -> {}).isSuccess()
+                ? Optional.empty()
+                : Optional.of(
+                        directory + " is no directory here that PostgreSQL's user may write to: mount it, or make it");
+    }
+
+    private Optional<String> ofStanza(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        PgBackRest tool = new PgBackRest(on, plan);
+        List<Long> systems = tool.info(deadline).systems();
+        Optional<Long> own = DataDirectoryLook.systemIdentifier(on.files());
+        return systems.isEmpty() || own.isEmpty() || systems.contains(own.get())
+                ? Optional.empty()
+                : Optional.of(tool.ofAnother(systems.get(systems.size() - 1)));
+    }
+}

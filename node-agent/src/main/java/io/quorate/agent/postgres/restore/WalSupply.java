@@ -1,0 +1,71 @@
+package io.quorate.agent.postgres.restore;
+
+import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.process.RawText;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * How a server on restored data gets its WAL: by {@code fetch-wal.sh}, which also notes how far it came. PostgreSQL itself takes an archive that
+ * fails for one that has ended.
+ *
+ * @param last the segment that has to be replayed; empty where the recovery has a target of its own
+ * @param isHeld the recovery stands still after it
+ * @param unarchived a {@code pg_wal} with files that wait for the archive
+ * @param isBesideTablespaces of living data: replaying CREATE TABLESPACE would write into them
+ */
+record WalSupply(
+        BackupPlan plan,
+        Optional<String> last,
+        boolean isHeld,
+        Optional<Path> unarchived,
+        boolean isBesideTablespaces) {
+    private static final String SCRIPT = "fetch-wal.sh";
+
+    /** @param work for the script's notes */
+    String script(Path data, Path work, Path binaries) throws IOException {
+        String options = Stream.concat(
+                        plan.whereabouts().stream(), Stream.of("--pg1-path=" + data, "--no-archive-async"))
+                .map(WalSupply::quoted)
+                .collect(Collectors.joining(" "));
+        try (InputStream body = Objects.requireNonNull(WalSupply.class.getResourceAsStream(SCRIPT), SCRIPT)) {
+            return variable("work", work.toString())
+                    + variable("last", last.orElse(""))
+                    + variable("hold", isHeld ? "yes" : "")
+                    + variable("unarchived", unarchived.map(Path::toString).orElse(""))
+                    + variable(
+                            "waldump",
+                            isBesideTablespaces ? binaries.resolve("pg_waldump").toString() : "")
+                    + "fetch() { " + PgBackRest.PROGRAM + " " + options + " archive-get \"$@\"; }\n"
+                    + new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private static String variable(String name, String value) {
+        return name + "=" + quoted(value) + "\n";
+    }
+
+    /** For the shell. */
+    static String quoted(String text) {
+        return "'" + text.replace("'", "'\\''") + "'";
+    }
+
+    static boolean isReplayed(Path work) {
+        return Files.exists(work.resolve("replayed"));
+    }
+
+    /** Why the script has ended the recovery. */
+    static Optional<String> refusal(Path work) throws IOException {
+        Path note = work.resolve("refusal");
+        return Files.exists(note)
+                ? Optional.of(RawText.readable(RawText.read(note)).strip())
+                : Optional.empty();
+    }
+}

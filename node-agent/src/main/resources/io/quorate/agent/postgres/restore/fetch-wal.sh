@@ -1,0 +1,59 @@
+# restore_command of a server on restored data:  fetch-wal.sh NAME PATH
+# WalSupply puts these in front of it:
+#   work       a directory for notes
+#   fetch      a function: gets NAME out of the archive into PATH. 1: it is not there
+#   last       the segment that the recovery has to come to; empty for any
+#   hold       not empty: the recovery stands still after that one, and the server stays read-only
+#   unarchived a pg_wal that has what waits for the archive; empty for none
+#   waldump    pg_waldump, if no tablespace may be made; else empty
+# PostgreSQL takes every exit code up to 125 for the end of WAL, and would promote.
+name=$1 path=$2
+
+refuse() {
+    echo "$1" >"$work/refusal"
+    exit 126
+}
+
+place() { echo "${1#????????}"; }
+
+# Its record names the place that the tablespace has in the living server. It may begin in the segment before.
+makes_tablespace() {
+    mkdir -p "$work/wal" && cp "$path" "$work/wal/$name" || refuse "$name cannot be copied into $work"
+    before=
+    if [ -e "$work/before" ]; then
+        before=${name%????????????????}$(cat "$work/before.place")
+        [ "$before" != "$name" ] && mv "$work/before" "$work/wal/$before" || before=
+    fi
+    {
+        "$waldump" -r Tablespace -p "$work/wal" "$name"
+        [ -z "$before" ] || "$waldump" -r Tablespace -p "$work/wal" "$before" "$name"
+    } >"$work/records" 2>/dev/null
+    mv "$work/wal/$name" "$work/before" && place "$name" >"$work/before.place" && rm -r "$work/wal"
+    grep -q 'desc: CREATE' "$work/records"
+}
+
+case $name in *.history) segment= ;; *) segment=yes ;; esac
+
+if [ -n "$segment" ] && [ -e "$work/served" ] && expr "x$(place "$name")" \> "x$(place "$last")" >/dev/null; then
+    : >"$work/replayed"
+    while [ -n "$hold" ] && [ -e "$work/replayed" ]; do sleep 1; done
+fi
+
+if [ -n "$unarchived" ] && [ -e "$unarchived/archive_status/$name.ready" ]; then
+    cp "$unarchived/$name" "$path" || refuse "$name cannot be copied from $unarchived"
+else
+    fetch "$name" "$path" >"$work/fetched" 2>&1
+    case $? in
+        0) ;;
+        1) exit 1 ;;
+        *) refuse "$name cannot be read from the archive: $(grep -m 1 'ERROR' "$work/fetched")" ;;
+    esac
+fi
+
+if [ -n "$segment" ] && [ -n "$waldump" ]; then
+    [ -x "$waldump" ] || refuse "there is no $waldump"
+    if makes_tablespace; then
+        refuse "$name makes a tablespace, and would write into that of the present data: use a later backup, or another host"
+    fi
+fi
+[ "$name" != "$last" ] || : >"$work/served"

@@ -1,0 +1,60 @@
+package io.quorate.agent.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.postgres.StoredBackup;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class StockTest {
+    /** A Sunday. */
+    private static final Instant MADE = Instant.parse("2026-12-20T01:00:01Z");
+
+    private static final Optional<Instant> PROVED = Optional.of(Instant.parse("2026-12-20T04:10:00Z"));
+
+    private static Stock stock(long free) {
+        BackupPlan plan = BackupPlan.of(
+                        Map.of("backup.stanza", "shop", "backup.incremental", "0 1 * * *", "backup.proof", "0 4 * * 0"))
+                .orElseThrow();
+        StoredBackup full =
+                new StoredBackup("F", "full", 7, false, MADE, MADE.plusSeconds(600), Optional.empty(), 900, 100, false);
+        return new Stock(plan, List.of(full), Optional.of(free), MADE.plusSeconds(600));
+    }
+
+    private static Set<BackupAlarm> alarms(long free, Optional<Instant> proved, String now) {
+        return stock(free).alarms(proved, Instant.parse(now), ZoneOffset.UTC).keySet();
+    }
+
+    @Test
+    void a_backup_is_overdue_when_it_has_had_its_time() {
+        assertThat(alarms(100, PROVED, "2026-12-21T02:19:00Z")).isEmpty();
+        assertThat(alarms(100, PROVED, "2026-12-21T02:21:00Z")).containsExactly(BackupAlarm.BACKUP_OVERDUE);
+    }
+
+    @Test
+    void a_proof_is_overdue_a_day_after_its_time() {
+        assertThat(alarms(100, Optional.empty(), "2026-12-21T03:59:00Z")).doesNotContain(BackupAlarm.PROOF_OVERDUE);
+        assertThat(alarms(100, Optional.empty(), "2026-12-21T04:01:00Z")).contains(BackupAlarm.PROOF_OVERDUE);
+        assertThat(alarms(100, PROVED, "2026-12-21T04:01:00Z")).doesNotContain(BackupAlarm.PROOF_OVERDUE);
+    }
+
+    @Test
+    void a_repository_is_full_when_another_full_backup_would_not_fit() {
+        assertThat(alarms(99, PROVED, "2026-12-20T12:00:00Z")).containsExactly(BackupAlarm.REPOSITORY_FULL);
+    }
+
+    @Test
+    void the_repository_is_left_in_peace_for_ten_minutes() {
+        assertThat(stock(100).isLookDue(MADE.plusSeconds(1_199), ZoneOffset.UTC))
+                .isFalse();
+        assertThat(stock(100).isLookDue(MADE.plusSeconds(1_200), ZoneOffset.UTC))
+                .isTrue();
+    }
+}

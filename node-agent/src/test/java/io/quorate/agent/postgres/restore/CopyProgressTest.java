@@ -1,0 +1,23 @@
+package io.quorate.agent.postgres.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class CopyProgressTest {
+    @Test
+    void each_tenth_is_told_once_with_the_time_that_the_rest_will_take() {
+        List<String> told = new ArrayList<>();
+        AtomicLong now = new AtomicLong();
+        CopyProgress progress = new CopyProgress(told::add, now::get);
+        now.set(Duration.ofMinutes(10).toNanos());
+        for (String percent : List.of("0.01", "25.00", "26.10", "100.00")) {
+            progress.accept("P01 DETAIL: backup file /data/base/5/1255 (768KB, " + percent + "%) checksum 1a2b");
+        }
+        assertThat(told).containsExactly("20 % copied, about 30 min left", "100 % copied");
+    }
+}
