@@ -120,7 +120,13 @@ class RestoreIT {
                     .contains("the WAL archive takes nothing", "archive_command: mend that");
             assertThat(cluster.run("clusterctl", "check", "--nagios", "archive").stdout())
                     .contains("WARNING", "the archive lacks");
+            String before = backups.sql("SELECT now()");
+            // As people do at night: now nothing waits, and the archive has none of it.
+            cluster.succeed("clusterctl", "settings", "set", "archive_command=true");
+            backups.sql("INSERT INTO t VALUES (3)");
             restored(cluster, "latest");
+            assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
+            restored(cluster, before);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2");
         }
     }
@@ -190,7 +196,9 @@ class RestoreIT {
             String repository = "--repository=" + backups.sql("SHOW backup.repository");
             String stanza = "--stanza=" + backups.sql("SHOW backup.stanza");
             lost.crash("n1", "host");
-            LocalCluster.remove(lost.data("n1"));
+            for (String part : List.of("data", "state", "raft")) {
+                LocalCluster.remove(lost.node("n1").resolve(part));
+            }
 
             ProgramRun run = lost.restoreData("n1", repository, stanza);
             assertThat(run.exitCode()).as(run::output).isZero();

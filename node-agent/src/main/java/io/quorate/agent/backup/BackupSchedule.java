@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.DumpPlan;
 import io.quorate.agent.postgres.KnownBackups;
+import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.local.ServerBackups;
 import io.quorate.consensus.model.ClusterState;
 import java.io.File;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -147,13 +149,25 @@ final class BackupSchedule implements AutoCloseable {
     }
 
     private Chore.Work keeping(Duties duties, BackupPlan plan, Optional<String> type) {
-        return phases -> {
-            String begun = circumstances;
-            ServerBackups.Kept kept = server.keep(plan, duties.earlierSystems(), type, phases, LONGEST);
-            Optional<Long> free =
-                    plan.repository().map(File::new).filter(File::isDirectory).map(File::getUsableSpace);
-            learn(begun, new Stock(plan, kept.present(), free, Instant.now()));
-            return kept.made();
+        return phases -> server.keep(plan, duties.earlierSystems(), type, watcher(plan, phases), LONGEST);
+    }
+
+    private ServerBackups.Watcher watcher(BackupPlan plan, Consumer<String> phases) {
+        String begun = circumstances;
+        return new ServerBackups.Watcher() {
+            @Override
+            public void phase(String words) {
+                phases.accept(words);
+            }
+
+            @Override
+            public void seen(List<StoredBackup> present) {
+                Optional<Long> free = plan.repository()
+                        .map(File::new)
+                        .filter(File::isDirectory)
+                        .map(File::getUsableSpace);
+                learn(begun, new Stock(plan, present, free, Instant.now()));
+            }
         };
     }
 

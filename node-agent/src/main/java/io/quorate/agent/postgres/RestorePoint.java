@@ -61,6 +61,6 @@ public record RestorePoint(BackupPlan plan, Optional<OffsetDateTime> time, Optio
     public String toString() {
         return label.map(name -> "the end of backup " + name)
                 .or(() -> time.map(moment -> "the state of " + moment))
-                .orElse("the latest state in the archive");
+                .orElse("the latest state");
     }
 }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
         sortOptions = false,
         description = {
             "Proves the newest backup: restores it beside the data of a standby, with all WAL of the archive,",
-            "reads every row, and removes it again. It needs room for a copy of the data."
+            "reads every table, and removes it again. It needs room for a copy of the data."
         })
 final class BackupVerifyCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);

@@ -10,6 +10,7 @@ import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.BackupText;
 import io.quorate.client.render.RestartText;
+import io.quorate.client.view.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
@@ -47,7 +48,7 @@ public final class RestoreCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "STATE",
             description = {
-                "latest: all that the archive has.",
+                "latest: all that the primary has logged.",
                 "A time: what was committed before it, such as '2026-12-23 07:33:11'. Without an offset from UTC it is one of this machine.",
                 "A label of 'clusterctl backup list': the end of that backup.",
                 "Standard: latest."
@@ -71,43 +72,64 @@ public final class RestoreCommand implements Callable<Integer> {
         }
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
+            Trial trial = withPrimary(client, wanted);
             return invocation
-                    .report(withPrimary(client), status -> restore(client, status, wanted, mustAsk))
+                    .report(trial.status(), status -> restore(client, status, trial.check(), wanted, mustAsk))
                     .number();
         }
     }
 
+    /** @param check what the primary of that status says of it */
+    private record Trial(Outcome<ClusterStatus> status, Outcome<UpgradeProgress> check) {
+        boolean lacksPrimary() {
+            return status instanceof Outcome.Done && check instanceof Outcome.Unreached;
+        }
+    }
+
     /** The lease of a primary that is out of reach has to end first: then nothing writes but the next one. */
-    private Outcome<ClusterStatus> withPrimary(ClusterClient client) {
+    private Trial withPrimary(ClusterClient client, WantedState wanted) {
         Timeouts patience = Timeouts.of(invocation.timeout(FAILOVER));
-        Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUESTION));
-        if (lacksPrimary(status)) {
+        Trial trial = trial(client, wanted);
+        if (trial.lacksPrimary()) {
             invocation.progress("waiting for a primary that answers");
         }
-        while (lacksPrimary(status) && patience.rest()) {
-            status = client.status(invocation.atLeast(QUESTION));
+        while (trial.lacksPrimary() && patience.rest()) {
+            trial = trial(client, wanted);
         }
-        return status;
+        return trial;
     }
 
-    private static boolean lacksPrimary(Outcome<ClusterStatus> status) {
-        return status instanceof Outcome.Done<ClusterStatus> done
-                && done.value().getMembersList().stream()
-                        .noneMatch(member -> member.getReachable()
-                                && member.getMember()
-                                        .getName()
-                                        .equals(done.value().getPrimary()));
-    }
-
-    private ExitCode restore(ClusterClient client, ClusterStatus status, WantedState wanted, boolean mustAsk) {
-        if (status.getPrimary().isEmpty()) {
-            invocation.progress("clusterctl: refused: there is no primary. Where no node can become one, found the"
-                    + " cluster anew on the backup: 'quorate-agent restore'");
-            return ExitCode.REFUSED;
+    private Trial trial(ClusterClient client, WantedState wanted) {
+        Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUESTION));
+        if (!(status instanceof Outcome.Done<ClusterStatus> done) || !hasPrimary(done.value())) {
+            return new Trial(
+                    status,
+                    new Outcome.Unreached<>(
+                            "there is no primary. Where no node can become one, found the cluster anew on the backup: 'quorate-agent restore'"));
         }
         Timeouts since = Timeouts.of(CHECK);
-        Outcome<UpgradeProgress> check = client.upgrade(
-                status, request(wanted, true), progress -> tell(progress, since), invocation.atLeast(CHECK));
+        return new Trial(
+                status,
+                client.upgrade(
+                        done.value(),
+                        request(wanted, true),
+                        progress -> tell(progress, since),
+                        invocation.atLeast(CHECK)));
+    }
+
+    private static boolean hasPrimary(ClusterStatus status) {
+        return WritablePrimary.isEstablished(status)
+                && status.getMembersList().stream()
+                        .anyMatch(member -> member.getReachable()
+                                && member.getMember().getName().equals(status.getPrimary()));
+    }
+
+    private ExitCode restore(
+            ClusterClient client,
+            ClusterStatus status,
+            Outcome<UpgradeProgress> check,
+            WantedState wanted,
+            boolean mustAsk) {
         return invocation.report(check, possible -> {
             if (steps.isDryRun()) {
                 invocation.result(
@@ -146,9 +168,7 @@ public final class RestoreCommand implements Callable<Integer> {
         if (wanted.time().isPresent()) {
             return "the state of " + wanted.text();
         }
-        return wanted.text().equals(WantedState.LATEST)
-                ? "the latest state in the archive"
-                : "the end of backup " + wanted.text();
+        return wanted.text().equals(WantedState.LATEST) ? "the latest state" : "the end of backup " + wanted.text();
     }
 
     private static UpgradeServerRequest request(WantedState wanted, boolean isDryRun) {

@@ -6,6 +6,9 @@ import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +28,9 @@ public final class RescuedWal {
 
     /** The node counts for nobody meanwhile. */
     private static final Duration COPYING = Duration.ofMinutes(1);
+
+    /** Where the first page of a segment says how long that is. */
+    private static final int SIZE_IN_HEADER = 32;
 
     private final ServerContext on;
     private final WalSegments wal;
@@ -83,7 +89,7 @@ public final class RescuedWal {
             Optional<Path> place = place();
             if (Files.exists(held) && place.isPresent()) {
                 for (String name : new WalSegments(held).names()) {
-                    if (!wal.isThere(name)) {
+                    if (!wal.isThere(name) && isWhole(held.resolve(name))) {
                         new WalSegments(place.get()).await(on.writer(), name);
                         on.writer().rename(held.resolve(name), place.get().resolve(name));
                     }
@@ -92,6 +98,16 @@ public final class RescuedWal {
             release();
         } catch (IOException e) {
             warn(e);
+        }
+    }
+
+    /** pg_rewind empties a file in its place before it fetches that anew, and with it the held one. */
+    static boolean isWhole(Path segment) throws IOException {
+        try (InputStream content = Files.newInputStream(segment)) {
+            ByteBuffer header = ByteBuffer.wrap(content.readNBytes(SIZE_IN_HEADER + Integer.BYTES))
+                    .order(ByteOrder.nativeOrder());
+            return header.limit() == SIZE_IN_HEADER + Integer.BYTES
+                    && header.getInt(SIZE_IN_HEADER) == Files.size(segment);
         }
     }
 

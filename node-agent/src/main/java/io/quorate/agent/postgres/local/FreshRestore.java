@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
@@ -57,10 +58,17 @@ public final class FreshRestore {
         on.writer().makeDirectory(on.files().logDirectory());
         on.writer().makeDirectory(on.files().socketDirectory());
         RestoredData restored = new RestoredData(on, point, place);
-        restored.fetch(restored.source(deadline), List.of(), phases, deadline);
+        StoredBackup source = restored.source(deadline);
+        restored.fetch(source, List.of(), phases, deadline);
         phases.accept("replaying WAL up to " + point);
         restored.recover(deadline);
         on.writer().rename(place, data);
-        return List.of("restored " + point + " into " + data + ": start the agent, and found the cluster on it");
+        String done = "restored " + point + " into " + data + ": start the agent, and found the cluster on it";
+        return source.isFormer()
+                ? List.of(
+                        done,
+                        "the stanza has gone on with other data since, and takes no WAL of these: give the new cluster another one"
+                                + " with 'clusterctl backup setup --stanza NAME'")
+                : List.of(done);
     }
 }

@@ -30,7 +30,7 @@ final class LocalUpgrade implements MajorUpgrade {
     @Override
     public ActionResult<List<String>> prepare(
             UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit) {
-        return server.attempt("check the upgrade", limit, deadline -> {
+        return server.attempt("check the " + name(order), limit, deadline -> {
             List<String> obstacles = new UpgradeCheck(on, order).obstacles(deadline);
             if (!obstacles.isEmpty() || !isPrimary()) {
                 return obstacles;
@@ -44,6 +44,10 @@ final class LocalUpgrade implements MajorUpgrade {
         });
     }
 
+    private static String name(UpgradeOrder order) {
+        return order.restore().isPresent() ? "restore" : "upgrade";
+    }
+
     private boolean isPrimary() throws SQLException {
         try (ServerSession session = on.sessions().open(Deadline.in(CONNECT))) {
             return !session.isTrue("SELECT pg_is_in_recovery()");
@@ -52,7 +56,7 @@ final class LocalUpgrade implements MajorUpgrade {
 
     @Override
     public ActionResult<NewSystem> make(UpgradeOrder order, Duration limit) {
-        return server.attempt("upgrade", limit, deadline -> new UpgradeRun(on, order).make(deadline));
+        return server.attempt(name(order), limit, deadline -> new UpgradeRun(on, order).make(deadline));
     }
 
     @Override

@@ -50,13 +50,14 @@ public final class ServerBackups {
         this.on = on;
     }
 
-    /**
-     * What a look at the repository has come to.
-     *
-     * @param present backups of the present data, oldest first
-     * @param made for people; empty when nothing was due
-     */
-    public record Kept(List<StoredBackup> present, Optional<String> made) {}
+    /** Is told how a look at the repository goes. */
+    public interface Watcher {
+        /** How far a backup is, for people. */
+        void phase(String words);
+
+        /** The backups of the present data, oldest first: before one is made, and after it. */
+        void seen(List<StoredBackup> present);
+    }
 
     @FunctionalInterface
     private interface Work<T> {
@@ -99,24 +100,26 @@ public final class ServerBackups {
      *
      * @param earlier identifiers of the database systems that the cluster had before, unsigned
      * @param type full, diff or incr; empty for the one that is due, if any
+     * @return what was made, for people; empty when nothing was due
      */
-    public Kept keep(BackupPlan plan, Set<Long> earlier, Optional<String> type, Consumer<String> phases, Duration limit)
+    public Optional<String> keep(
+            BackupPlan plan, Set<Long> earlier, Optional<String> type, Watcher watcher, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
             PgBackRest tool = new PgBackRest(on, plan);
             BackupInfo before = tool.makeReady(earlier, deadline);
+            watcher.seen(before.present());
             Optional<String> due = type.or(() -> plan.due(before.present(), Instant.now(), ZoneId.systemDefault()));
             if (due.isEmpty() && leadsToPresent(tool, before.newest().orElseThrow(), deadline)) {
-                return new Kept(before.present(), Optional.empty());
+                return Optional.empty();
             }
             requireArchiver(deadline);
-            boolean isOfStandby = tool.backUp(due.orElse(BackupPlan.INCREMENTAL), before, phases, deadline);
+            boolean isOfStandby = tool.backUp(due.orElse(BackupPlan.INCREMENTAL), before, watcher::phase, deadline);
             BackupInfo after = tool.info(deadline);
             StoredBackup made = after.newest()
                     .orElseThrow(() -> new OperationFailed("the backup that was made is not in the repository"));
-            return new Kept(
-                    after.present(),
-                    Optional.of("made the backup " + made.label() + (isOfStandby ? " from a standby" : "")));
+            watcher.seen(after.present());
+            return Optional.of("made the backup " + made.label() + (isOfStandby ? " from a standby" : ""));
         });
     }
 

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.restore.PgBackRest;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ final class RestoredPlaces {
      */
     List<String> arguments(Map<String, String> byOid) throws IOException, OperationFailed {
         CloneLayout layout = CloneLayout.of(on.files(), on.settings().node().name(), byOid.values());
-        List<String> arguments = new ArrayList<>();
+        List<String> arguments = new ArrayList<>(PgBackRest.OWN_PLACES_ONLY);
         for (Map.Entry<String, String> each : byOid.entrySet()) {
             Path place = Objects.requireNonNull(layout.tablespaces().get(each.getValue()));
             on.writer().makeDirectory(place);

@@ -164,10 +164,21 @@ public final class UpgradeRun {
     private long recover(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         places.begin(DataDirectoryLook.majorVersion(fresh));
         places.moveOld();
-        long system = restored().recoverAsNew(old, LinkedDirectories.hasTablespaces(old.data()), deadline);
+        long system = restored().recoverAsNew(origin(), LinkedDirectories.hasTablespaces(old.data()), deadline);
         new RestoredPlaces(on).moveWal(old, new ServerFiles(fresh, on.files().state()));
         new FormerConfiguration(on.writer()).copy(old.data(), fresh);
         return system;
+    }
+
+    /** The data that the backup is of: the present ones, or those that an earlier restore has kept. */
+    private Optional<ServerFiles> origin() throws IOException {
+        Optional<Long> system = DataDirectoryLook.systemIdentifier(
+                new ServerFiles(fresh, on.files().state()));
+        if (system.isEmpty() || system.equals(DataDirectoryLook.systemIdentifier(old))) {
+            return system.map(same -> old);
+        }
+        return places.kept(system.get())
+                .map(place -> new ServerFiles(place, on.files().state()));
     }
 
     private long upgrade(Deadline deadline) throws IOException, OperationFailed, InterruptedException {

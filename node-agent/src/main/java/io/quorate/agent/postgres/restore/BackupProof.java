@@ -11,7 +11,6 @@ import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -19,15 +18,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Proves the newest backup: restores it into a directory of its own, replays all WAL that the archive has, reads every row, and removes it again. The
- * server of the proof never leaves recovery, so nothing is written, archived or sent by it.
+ * Proves the newest backup: restores it into a directory of its own, replays all WAL that the archive has, reads every table, and removes it again. Nobody
+ * else reaches the server of the proof, and it archives and sends nothing.
  */
 public final class BackupProof {
-    private static final Duration BETWEEN_QUESTIONS = Duration.ofSeconds(5);
-    private static final Duration TO_OPEN = Duration.ofMinutes(2);
-    /** Where WAL is missing, a recovery without a target would end as if that were all. */
-    private static final List<String> ENDLESS = List.of("--type=name", "--target=quorate_proof_has_no_end");
-
     private static final String COUNT =
             "SELECT count(*) || ' databases, ' || pg_size_pretty(sum(pg_database_size(oid)))"
                     + " FROM pg_database WHERE datallowconn";
@@ -35,7 +29,6 @@ public final class BackupProof {
     private final ServerContext on;
     private final Path place;
     private final ScratchServer server;
-    private Deadline nextQuestion = Deadline.in(BETWEEN_QUESTIONS);
 
     /** @param what was read and checked, for people */
     public record Result(StoredBackup backup, String what) {}
@@ -61,14 +54,17 @@ public final class BackupProof {
             phases.accept("restoring " + newest.label());
             on.writer().makeDirectory(place);
             on.writer().makeDirectory(elsewhere());
-            List<String> options = new ArrayList<>(ENDLESS);
+            List<String> options = new ArrayList<>(PgBackRest.OWN_PLACES_ONLY);
             options.add("--tablespace-map-all=" + elsewhere());
             tool.restore(newest, place, options, phases, deadline);
             phases.accept("replaying WAL");
-            server.start(new WalSupply(plan, Optional.of(last), true, Optional.empty(), true), deadline);
-            server.await(
-                    "the WAL in the archive cannot be replayed up to " + last, deadline, () -> hasReplayed(deadline));
-            phases.accept("reading every row");
+            String failure = "the WAL in the archive cannot be replayed up to " + last;
+            server.serve(new WalSupply(plan, Optional.of(last), Optional.empty(), true), failure, deadline);
+            if (!server.hasReplayedAll()) {
+                throw new OperationFailed(failure + ": the recovery ends with "
+                        + server.lastSegment().orElse("the backup"));
+            }
+            phases.accept("reading every table");
             return new Result(newest, read(deadline) + check(deadline));
         } finally {
             tidy();
@@ -88,30 +84,14 @@ public final class BackupProof {
         return place.resolveSibling(place.getFileName() + ".tablespaces");
     }
 
-    private boolean hasReplayed(Deadline deadline) throws OperationFailed, InterruptedException {
-        if (nextQuestion.hasPassed()) {
-            nextQuestion = Deadline.in(BETWEEN_QUESTIONS);
-            if (server.ask("SELECT pg_is_wal_replay_paused()", deadline).equals(Optional.of("t"))) {
-                throw new OperationFailed(
-                        "a setting such as max_connections was higher for a while after the backup, and a"
-                                + " read-only server does not replay that: make a new backup");
-            }
-        }
-        return server.hasReplayedAll();
-    }
-
     /** Also large objects. What it prints goes nowhere. */
-    private String read(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        server.await(
-                "the restored data cannot be read",
-                deadline.atMost(TO_OPEN),
-                () -> server.ask("SELECT 1", deadline).isPresent());
+    private String read(Deadline deadline) throws OperationFailed, InterruptedException {
         ProgramRun run = server.client(
                 "pg_dumpall", List.of("--file=/dev/null", "--no-sync", "--lock-wait-timeout=60000"), deadline);
         if (!run.isSuccess()) {
             throw new OperationFailed("the restored data cannot be read: pg_dumpall " + run.summary());
         }
-        return "read every row of "
+        return "read every table of "
                 + server.ask(COUNT, deadline)
                         .orElseThrow(() -> new OperationFailed("the restored data cannot be counted"));
     }

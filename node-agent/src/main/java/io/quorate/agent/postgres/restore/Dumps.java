@@ -69,13 +69,14 @@ public final class Dumps {
         if (!Files.isDirectory(Path.of(plan.directory()))) {
             throw new NotBegun(plan.directory() + " is no directory: mount it, or make it");
         }
+        List<String> databases = databases(deadline);
         on.writer().makeDirectory(place);
         removeUnfinished();
         LocalDateTime time = LocalDateTime.ofInstant(now, ZoneOffset.UTC).truncatedTo(ChronoUnit.MINUTES);
         Path made = place.resolve(NAME.format(time));
         Path partial = place.resolve(NAME.format(time) + "." + on.settings().node() + PARTIAL);
         try {
-            write(partial, deadline);
+            write(partial, databases, deadline);
             on.writer().rename(partial, made);
         } finally {
             if (Files.exists(partial)) {
@@ -122,15 +123,21 @@ public final class Dumps {
         }
     }
 
-    private void write(Path partial, Deadline deadline)
-            throws IOException, SQLException, OperationFailed, InterruptedException {
-        on.writer().makeDirectory(partial);
-        List<String> databases;
+    /** A primary that was cut off may not have heard yet that it is none any more. */
+    private List<String> databases(Deadline deadline) throws SQLException, NotBegun {
         try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
-            databases = session.rows(DATABASES).stream()
+            if (session.isTrue("SELECT pg_is_in_recovery()")) {
+                throw new NotBegun("this server is not the primary");
+            }
+            return session.rows(DATABASES).stream()
                     .map(row -> row.get(0).orElseThrow())
                     .toList();
         }
+    }
+
+    private void write(Path partial, List<String> databases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        on.writer().makeDirectory(partial);
         run("pg_dumpall", List.of("--globals-only", "--file=" + partial.resolve("globals.sql")), deadline);
         for (String database : databases) {
             run(

@@ -25,6 +25,9 @@ import java.util.stream.Collectors;
  * is given here.
  */
 public final class PgBackRest {
+    /** For a restore beside living data: whatever pgBackRest's own file says, no link of the backup leads into those. */
+    public static final List<String> OWN_PLACES_ONLY = List.of("--no-link-all", "--reset-link-map");
+
     static final String PROGRAM = "pgbackrest";
 
     private static final Duration QUESTION = Duration.ofMinutes(1);
@@ -130,6 +133,8 @@ public final class PgBackRest {
             throws OperationFailed, InterruptedException {
         List<String> all =
                 new ArrayList<>(List.of("--pg1-path=" + place, "--archive-mode=off", "--set=" + backup.label()));
+        // Of its own file: they would leave databases empty.
+        all.addAll(List.of("--reset-db-include", "--reset-db-exclude"));
         all.addAll(more);
         require("restore", run("restore", all, phases, deadline));
     }

@@ -2,19 +2,19 @@ package io.quorate.agent.postgres.restore;
 
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.HistoryFiles;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -31,9 +31,8 @@ public final class RestoredData {
     private static final DateTimeFormatter FOR_POSTGRES = DateTimeFormatter.ofPattern(
                     "yyyy-MM-dd HH:mm:ss.SSSSSS'+00'", Locale.ROOT)
             .withZone(ZoneOffset.UTC);
-    private static final Duration TO_OPEN = Duration.ofMinutes(2);
-    private static final Pattern NEXT_COMMIT =
-            Pattern.compile("recovery stopping before commit of transaction ([0-9]+)");
+    private static final String HALF_DROPPED = "SELECT string_agg(datname, ', ') FROM pg_database"
+            + " WHERE xmax::text <> '0' AND (datconnlimit = -2 OR pg_database_size(oid) = 0)";
     private static final Pattern LAST_COMMIT = Pattern.compile("last completed transaction was at log time (.*)");
 
     private final ServerContext on;
@@ -98,7 +97,7 @@ public final class RestoredData {
     /** Replays WAL up to the state that is wanted. The data are those of a server that was shut down in order then. */
     public void recover(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         try {
-            replay(supply(Optional.empty(), false, deadline), deadline);
+            replay(ofArchive(false, deadline), Optional.empty(), deadline);
         } finally {
             server.end();
         }
@@ -114,21 +113,29 @@ public final class RestoredData {
     /**
      * The same, and makes a database system of its own of it.
      *
-     * @param present the data that are replaced, shut down. What they have not archived yet is replayed, too
-     * @param hasTablespaces they have
+     * @param origin the data that the backup is of, shut down in order; empty where they are gone. They have what the archive lacks
+     * @param isBesideTablespaces of the data that are replaced
      * @return its identifier, unsigned
      */
-    public long recoverAsNew(ServerFiles present, boolean hasTablespaces, Deadline deadline)
+    public long recoverAsNew(Optional<ServerFiles> origin, boolean isBesideTablespaces, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        boolean isSameSystem =
-                DataDirectoryLook.systemIdentifier(present).equals(DataDirectoryLook.systemIdentifier(files));
         try {
-            WalSupply supply = supply(Optional.of(present.wal()).filter(wal -> isSameSystem), hasTablespaces, deadline);
-            replay(supply, deadline);
+            WalSupply supply;
+            Optional<WalPosition> end = Optional.empty();
+            if (origin.isPresent()) {
+                ControlData control =
+                        server.programs(deadline).controlData(origin.get().data(), deadline);
+                Optional<String> last = Optional.ofNullable(control.fields().get("Latest checkpoint's REDO WAL file"));
+                supply = new WalSupply(point.plan(), last, origin.map(ServerFiles::wal), isBesideTablespaces);
+                end = Optional.of(control.checkpoint());
+            } else {
+                supply = ofArchive(isBesideTablespaces, deadline);
+            }
+            replay(supply, end, deadline);
             long system = new NewIdentity(on.writer(), server.programs(deadline)).giveTo(files, deadline);
             // pg_resetwal notes a wal_level with which no start behind the fence is possible. A server that runs notes
             // its own.
-            serve(supply, deadline);
+            server.serve(supply, "the restored data do not start", deadline);
             shutDown(deadline);
             return system;
         } finally {
@@ -136,54 +143,42 @@ public final class RestoredData {
         }
     }
 
-    private WalSupply supply(Optional<Path> unarchived, boolean isBesideTablespaces, Deadline deadline)
+    private WalSupply ofArchive(boolean isBesideTablespaces, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        List<String> ends = new ArrayList<>();
-        if (point.isLatest()) {
-            tool.info(deadline).lastSegment().ifPresent(ends::add);
-            ends.addAll(unarchived.isPresent() ? new WalSegments(unarchived.get()).unarchived() : List.of());
-        }
-        Optional<String> last =
-                ends.stream().filter(name -> name.matches(WalSegments.NAME)).max(String::compareTo);
-        return new WalSupply(point.plan(), last, false, unarchived, isBesideTablespaces);
+        Optional<String> last = point.isLatest() ? tool.info(deadline).lastSegment() : Optional.empty();
+        return new WalSupply(point.plan(), last, Optional.empty(), isBesideTablespaces);
     }
 
-    private void replay(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        serve(supply, deadline);
-        if (supply.last().isPresent() && !server.hasReplayedAll()) {
-            throw new OperationFailed(
-                    "the archive has a gap: it goes up to " + supply.last().get() + ", and the recovery ended with "
-                            + server.lastSegment().orElse("the backup")
-                            + lastCommit()
-                                    .map(time -> "; what was committed before '" + time + "' can be restored with --to")
-                                    .orElse(""));
+    /** @param end the last record that was ever written, where that is known */
+    private void replay(WalSupply supply, Optional<WalPosition> end, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        server.serve(supply, point + " cannot be reached with the WAL in the archive", deadline);
+        if (point.isLatest() && !(end.isPresent() ? hasPassed(end.get()) : server.hasReplayedAll())) {
+            throw new OperationFailed("the archive has a gap: the WAL goes up to "
+                    + supply.last().orElse("nowhere") + ", and the recovery ended with "
+                    + server.lastSegment().orElse("the backup")
+                    + lastCommit()
+                            .map(time -> "; what was committed before '" + time + "' can be restored with --to")
+                            .orElse(""));
         }
-        requireWholeDatabases(deadline);
+        if (point.time().isPresent()) {
+            requireWholeDatabases(deadline);
+        }
         shutDown(deadline);
     }
 
-    private void serve(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        PostgresPrograms programs = server.programs(deadline);
-        server.start(supply, deadline);
-        server.await(
-                point + " cannot be reached with the WAL in the archive",
-                deadline,
-                () -> programs.controlData(files.data(), deadline).isInProduction());
+    private boolean hasPassed(WalPosition end) throws IOException {
+        return new HistoryFiles(files.data())
+                .newest()
+                .map(TimelineHistory::parent)
+                .filter(fork ->
+                        fork.timeline().equals(end.timeline()) && fork.lsn().isAfter(end.lsn()))
+                .isPresent();
     }
 
-    /** A recovery stops before the first commit after its time. DROP DATABASE has done its work by then. */
+    /** A recovery stops before the first commit after its time. A DROP DATABASE that is under way has done its work by then. */
     private void requireWholeDatabases(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        Optional<String> next = server.lastInLog(NEXT_COMMIT);
-        if (next.isEmpty()) {
-            return;
-        }
-        String query = "SELECT string_agg(datname, ', ') FROM pg_database WHERE xmax::text = '" + next.get()
-                + "' AND (datconnlimit = -2 OR pg_database_size(oid) = 0)";
-        server.await(
-                "the restored data do not serve",
-                deadline.atMost(TO_OPEN),
-                () -> server.ask("SELECT 1", deadline).isPresent());
-        String dropped = server.ask(query, deadline)
+        String dropped = server.ask(HALF_DROPPED, deadline)
                 .orElseThrow(() -> new OperationFailed("the databases of the restored data cannot be listed"));
         if (!dropped.isEmpty()) {
             throw new OperationFailed("the next commit after that time drops the database " + dropped

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 
 /**
  * A server on restored data, for as long as they are looked at. Only PostgreSQL's own user reaches its socket. It has no archive, and nothing runs in
- * it by itself: no subscriptions, no jobs of libraries.
+ * it by itself: no subscriptions, no jobs of libraries. Its sessions are read-only.
  */
 final class ScratchServer {
     /** Recovery needs as much of each as the server had that wrote the WAL. */
@@ -46,8 +46,9 @@ final class ScratchServer {
     /** From this release on. */
     private static final int READS_AHEAD = 15;
 
+    private static final Duration TO_OPEN = Duration.ofMinutes(2);
     private static final Duration TO_END = Duration.ofSeconds(30);
-    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Duration POLL = Duration.ofMillis(200);
 
     /** One of each may run at the same time. */
     enum Use {
@@ -86,8 +87,21 @@ final class ScratchServer {
         return on.programs().ofRelease(release, deadline);
     }
 
-    /** Returns when it is consistent, or has ended. It may go on to replay. */
-    void start(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    /**
+     * Returns when it has replayed its WAL, and lets sessions begin. It has left recovery then: one that is held there keeps the locks of what was
+     * under way, and may never let a session begin.
+     *
+     * @param failure begins the message when it does not get there
+     */
+    void serve(WalSupply supply, String failure, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        PostgresPrograms programs = programs(deadline);
+        start(supply, deadline);
+        await(failure, deadline, () -> programs.controlData(data, deadline).isInProduction());
+        await(failure, deadline.atMost(TO_OPEN), () -> ask("SELECT 1", deadline).isPresent());
+    }
+
+    private void start(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         PostgresPrograms programs = programs(deadline);
         removeWork();
         on.writer().makeDirectory(work);
@@ -118,18 +132,22 @@ final class ScratchServer {
         settings.put("unix_socket_directories", on.files().socketDirectory().toString());
         settings.put("port", String.valueOf(use.port));
         settings.put("restore_command", "/bin/sh " + script.replace("%", "%%") + " %f \"%p\"");
-        settings.put("hot_standby", use == Use.PROOF ? "on" : "off");
-        if (use == Use.PROOF && DataDirectoryLook.majorVersion(data).orElse(0) >= READS_AHEAD) {
-            // It would ask for the next segment, and be held, before it has replayed the last one.
+        settings.put("hot_standby", "off");
+        settings.put("default_transaction_read_only", "on");
+        settings.put("archive_mode", "off");
+        if (use == Use.RESTORE && DataDirectoryLook.majorVersion(data).orElse(0) >= READS_AHEAD) {
+            // It would ask for a segment behind its target, and that may be refused.
             settings.put("recovery_prefetch", "off");
         }
         settings.put("autovacuum", "off");
         settings.put("max_logical_replication_workers", "0");
         settings.put("log_timezone", "UTC");
         settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
-        // They may have been raised since the backup, and a server that answers would stop replaying there.
-        ControlData present =
-                use == Use.PROOF ? on.programs().controlData(on.files().data(), deadline) : control;
+        // They may have been raised since the backup.
+        Optional<Path> living = Stream.of(on.files().data(), on.files().beforeUpgrade())
+                .filter(place -> DataDirectoryLook.majorVersion(place).equals(DataDirectoryLook.majorVersion(data)))
+                .findFirst();
+        ControlData present = living.isPresent() ? programs.controlData(living.get(), deadline) : control;
         OF_CONTROL.forEach((name, field) -> Stream.of(control, present)
                 .flatMap(each -> Stream.ofNullable(each.fields().get(field)))
                 .max(Comparator.comparingInt(Integer::parseInt))
@@ -158,13 +176,7 @@ final class ScratchServer {
         on.writer().write(file, RawText.bytes(target.toString()));
     }
 
-    /**
-     * While it runs.
-     *
-     * @param failure begins the message
-     * @throws OperationFailed with its last words when it has ended
-     */
-    void await(String failure, Deadline deadline, Deadline.Condition condition)
+    private void await(String failure, Deadline deadline, Deadline.Condition condition)
             throws IOException, OperationFailed, InterruptedException {
         deadline.await(
                 "for the restored data", POLL, () -> processes.postmaster().isEmpty() || condition.holds());

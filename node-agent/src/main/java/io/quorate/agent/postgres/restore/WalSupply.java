@@ -16,17 +16,11 @@ import java.util.stream.Stream;
  * How a server on restored data gets its WAL: by {@code fetch-wal.sh}, which also notes how far it came. PostgreSQL itself takes an archive that
  * fails for one that has ended.
  *
- * @param last the segment that has to be replayed; empty where the recovery has a target of its own
- * @param isHeld the recovery stands still after it
- * @param unarchived a {@code pg_wal} with files that wait for the archive
+ * @param last the segment with which the recovery ends, unless its target comes before
+ * @param own the {@code pg_wal} of the stopped server that wrote this WAL: it has what the archive lacks
  * @param isBesideTablespaces of living data: replaying CREATE TABLESPACE would write into them
  */
-record WalSupply(
-        BackupPlan plan,
-        Optional<String> last,
-        boolean isHeld,
-        Optional<Path> unarchived,
-        boolean isBesideTablespaces) {
+record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> own, boolean isBesideTablespaces) {
     private static final String SCRIPT = "fetch-wal.sh";
 
     /** @param work for the script's notes */
@@ -38,8 +32,7 @@ record WalSupply(
         try (InputStream body = Objects.requireNonNull(WalSupply.class.getResourceAsStream(SCRIPT), SCRIPT)) {
             return variable("work", work.toString())
                     + variable("last", last.orElse(""))
-                    + variable("hold", isHeld ? "yes" : "")
-                    + variable("unarchived", unarchived.map(Path::toString).orElse(""))
+                    + variable("own", own.map(Path::toString).orElse(""))
                     + variable(
                             "waldump",
                             isBesideTablespaces ? binaries.resolve("pg_waldump").toString() : "")

@@ -2,9 +2,8 @@
 # WalSupply puts these in front of it:
 #   work       a directory for notes
 #   fetch      a function: gets NAME out of the archive into PATH. 1: it is not there
-#   last       the segment that the recovery has to come to; empty for any
-#   hold       not empty: the recovery stands still after that one, and the server stays read-only
-#   unarchived a pg_wal that has what waits for the archive; empty for none
+#   last       the segment with which the recovery ends; empty for none
+#   own        the pg_wal of the stopped server that wrote this WAL; empty for none
 #   waldump    pg_waldump, if no tablespace may be made; else empty
 # PostgreSQL takes every exit code up to 125 for the end of WAL, and would promote.
 name=$1 path=$2
@@ -32,20 +31,24 @@ makes_tablespace() {
     grep -q 'desc: CREATE' "$work/records"
 }
 
+is_after() { expr "x$1" \> "x$2" >/dev/null; }
+
+take_own() { cp "$own/$name" "$path" || refuse "$name cannot be copied from $own"; }
+
 case $name in *.history) segment= ;; *) segment=yes ;; esac
 
-if [ -n "$segment" ] && [ -e "$work/served" ] && expr "x$(place "$name")" \> "x$(place "$last")" >/dev/null; then
-    : >"$work/replayed"
-    while [ -n "$hold" ] && [ -e "$work/replayed" ]; do sleep 1; done
+if [ -n "$segment" ] && [ -n "$last" ] && is_after "$(place "$name")" "$(place "$last")"; then
+    [ ! -e "$work/served" ] || : >"$work/replayed"
+    exit 1
 fi
 
-if [ -n "$unarchived" ] && [ -e "$unarchived/archive_status/$name.ready" ]; then
-    cp "$unarchived/$name" "$path" || refuse "$name cannot be copied from $unarchived"
+if [ -n "$own" ] && [ -e "$own/archive_status/$name.ready" ]; then
+    take_own
 else
     fetch "$name" "$path" >"$work/fetched" 2>&1
     case $? in
         0) ;;
-        1) exit 1 ;;
+        1) [ -n "$own" ] && [ -s "$own/$name" ] && take_own || exit 1 ;;
         *) refuse "$name cannot be read from the archive: $(grep -m 1 'ERROR' "$work/fetched")" ;;
     esac
 fi
@@ -56,4 +59,7 @@ if [ -n "$segment" ] && [ -n "$waldump" ]; then
         refuse "$name makes a tablespace, and would write into that of the present data: use a later backup, or another host"
     fi
 fi
-[ "$name" != "$last" ] || : >"$work/served"
+# Also of a later timeline: the next primary may have taken over within it.
+if [ -n "$segment" ] && [ "$(place "$name")" = "$(place "$last")" ] && ! is_after "$last" "$name"; then
+    : >"$work/served"
+fi

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.KnownBackups.Proof;
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
 import java.io.IOException;
@@ -38,6 +39,16 @@ class ServerBackupsIT {
     private Path repository;
     private Path ownFile;
     private BackupPlan plan;
+    private List<StoredBackup> present = List.of();
+    private final ServerBackups.Watcher watcher = new ServerBackups.Watcher() {
+        @Override
+        public void phase(String words) {}
+
+        @Override
+        public void seen(List<StoredBackup> all) {
+            present = all;
+        }
+    };
 
     @BeforeEach
     void create() throws Exception {
@@ -48,7 +59,7 @@ class ServerBackupsIT {
         TestServers.makeDirectory(repository);
         ownFile = Files.writeString(
                 servers.root().resolve("pgbackrest.conf"),
-                "[global]\nrepo1-cipher-type=aes-256-cbc\nrepo1-cipher-pass=secret\ncompress-type=lz4\nrepo1-bundle=y\n"
+                "[global]\nrepo1-cipher-type=aes-256-cbc\nrepo1-cipher-pass=secret\ncompress-type=lz4\nrepo1-bundle=y\ndb-exclude=postgres\n"
                         + "log-level-file=off\nlock-path=" + repository + "/locks\n");
         plan = plan(Map.of());
         archiving(a);
@@ -94,9 +105,7 @@ class ServerBackupsIT {
     }
 
     private Optional<String> keep() throws IOException, InterruptedException {
-        return backups(a)
-                .keep(plan, Set.of(), Optional.empty(), phase -> {}, LIMIT)
-                .made();
+        return backups(a).keep(plan, Set.of(), Optional.empty(), watcher, LIMIT);
     }
 
     private String prove() throws IOException, InterruptedException {
@@ -146,7 +155,7 @@ class ServerBackupsIT {
 
         Files.move(aside, first, StandardCopyOption.REPLACE_EXISTING);
         String label = backups(a).list(plan, LIMIT).all().get(0).label();
-        assertThat(prove()).contains(label, "read every row of", "pg_amcheck found no damage");
+        assertThat(prove()).contains(label, "read every table of", "pg_amcheck found no damage");
         assertThat(backups(a).lastProof().map(Proof::label)).contains(label);
         b.done(restoreOnB("latest"));
         assertThat(b.dataFile("pg_wal/archive_status/00000003.history.ready"))
@@ -170,7 +179,7 @@ class ServerBackupsIT {
 
         assertThat(keep()).as("a backup is due for it").isPresent();
         assertThat(keep()).isEmpty();
-        assertThat(prove()).contains("read every row");
+        assertThat(prove()).contains("read every table");
     }
 
     @Test
@@ -184,6 +193,19 @@ class ServerBackupsIT {
         assertThatThrownBy(this::prove).hasMessageContaining("cannot be read").hasMessageContaining("invalid page");
     }
 
+    /** A nightly load: the lock is held when the last segment ends. */
+    @Test
+    @Tag("slow")
+    void a_proof_is_passed_while_a_table_is_locked() throws Exception {
+        assertThat(keep()).isPresent();
+        try (ServerSession load = a.openSession()) {
+            load.execute("BEGIN; TRUNCATE t");
+            assertThat(archived("CREATE TABLE other ()")).isNotEmpty();
+
+            assertThat(prove()).contains("read every table");
+        }
+    }
+
     /** As people have it before Quorate. Nothing is made anew, and nothing removed. */
     @Test
     @Tag("slow")
@@ -194,11 +216,9 @@ class ServerBackupsIT {
         }
 
         assertThat(keep()).isEmpty();
-        assertThat(backups(a)
-                        .keep(plan, Set.of(), Optional.of("incr"), phase -> {}, LIMIT)
-                        .present())
-                .extracting(StoredBackup::type)
-                .containsExactly("full", "full", "full", "incr");
+        assertThat(backups(a).keep(plan, Set.of(), Optional.of("incr"), watcher, LIMIT))
+                .isPresent();
+        assertThat(present).extracting(StoredBackup::type).containsExactly("full", "full", "full", "incr");
         assertThat(prove()).contains("I: restored it");
     }
 
@@ -229,11 +249,9 @@ class ServerBackupsIT {
         assertThat(keep()).hasValueSatisfying(made -> assertThat(made).endsWith("F"));
 
         servers.makeStandby(b, a);
-        assertThat(backups(a)
-                        .keep(plan, Set.of(), Optional.of("full"), phase -> {}, LIMIT)
-                        .made())
+        assertThat(backups(a).keep(plan, Set.of(), Optional.of("full"), watcher, LIMIT))
                 .hasValueSatisfying(made -> assertThat(made).endsWith("F from a standby"));
-        assertThat(prove()).contains("read every row");
+        assertThat(prove()).contains("read every table");
     }
 
     @Test
@@ -244,13 +262,12 @@ class ServerBackupsIT {
         archiving(b);
         serve(b);
 
-        assertThatThrownBy(() -> backups(b).keep(plan, Set.of(), Optional.empty(), phase -> {}, LIMIT))
+        assertThatThrownBy(() -> backups(b).keep(plan, Set.of(), Optional.empty(), watcher, LIMIT))
                 .hasMessageContaining("belongs to another database system")
                 .hasMessageContaining("--stanza");
 
         assertThat(backups(b)
-                        .keep(plan(Map.of("backup.keep", "1")), Set.of(systemOfA), Optional.empty(), phase -> {}, LIMIT)
-                        .made())
+                        .keep(plan(Map.of("backup.keep", "1")), Set.of(systemOfA), Optional.empty(), watcher, LIMIT))
                 .isPresent();
         assertThat(backups(b).list(plan, LIMIT).all())
                 .extracting(StoredBackup::isFormer)
