@@ -1,0 +1,74 @@
+package io.quorate.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the agent's package does when it is installed, with stand-ins for the programs that would change this machine. */
+class PackageScriptsTest {
+    private static final Path SCRIPTS =
+            Path.of(System.getProperty("basedir", "")).resolve("src/main/deb/quorate-agent");
+    private static final String UNIT = "etc/systemd/system/quorate-agent.service";
+
+    @TempDir
+    Path root;
+
+    private CommandRun run(String script, String action) throws IOException {
+        for (String name : List.of("getent", "install", "rm", "systemctl", "dpkg-trigger")) {
+            Path program = Files.writeString(place("programs/" + name), "#!/bin/sh\n");
+            Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
+        return CommandRun.of(
+                Map.of(
+                        "PATH",
+                        root.resolve("programs") + ":/usr/bin:/bin",
+                        "DPKG_ROOT",
+                        root.toRealPath().toString()),
+                List.of("sh", SCRIPTS.resolve(script).toString(), action));
+    }
+
+    private Path place(String name) throws IOException {
+        Path file = root.resolve(name);
+        Files.createDirectories(file.resolveSibling(""));
+        return file;
+    }
+
+    @Test
+    void postgresqls_packages_make_no_empty_server_beside_the_nodes() throws IOException {
+        assertThat(run("preinst", "install")).isEqualTo(new CommandRun(0, ""));
+
+        assertThat(root.resolve("etc/postgresql-common/createcluster.d/quorate.conf"))
+                .content()
+                .contains("\ncreate_main_cluster = false\n");
+    }
+
+    @Test
+    void a_unit_and_programs_that_hide_those_of_the_package_are_named() throws IOException {
+        Files.createFile(place(UNIT));
+        Files.createSymbolicLink(place("usr/local/bin/clusterctl"), Files.createFile(place("opt/bin/clusterctl")));
+
+        CommandRun configured = run("postinst", "configure");
+
+        assertThat(configured.exitCode()).isZero();
+        assertThat(configured.output().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("/" + UNIT + " is used in the place of", "upgrade.md"),
+                        line -> assertThat(line).contains("/usr/local/bin/clusterctl is used in the place of"));
+    }
+
+    @Test
+    void a_masked_unit_and_links_to_the_packages_programs_hide_nothing() throws IOException {
+        Files.createSymbolicLink(place(UNIT), Path.of("/dev/null"));
+        Files.createSymbolicLink(
+                place("usr/local/bin/clusterctl"), Files.createFile(place("usr/lib/quorate/bin/clusterctl")));
+
+        assertThat(run("postinst", "configure")).isEqualTo(new CommandRun(0, ""));
+    }
+}
