@@ -6,7 +6,8 @@
 # Any setting outside peers may be overridden by an environment variable: QUORATE_ and its path in capitals, with _ for dots
 # (QUORATE_LEASE_DURATION=10s, QUORATE_POSTGRES_LISTEN=127.0.0.1:5433). QUORATE_PEERS holds the whole list as YAML. An unknown
 # variable that begins with QUORATE_ is refused, except QUORATE_CONFIG (this file's path), QUORATE_AGENT_JAVA_OPTS (options of
-# the JVM) and QUORATE_AGENT_LOG_LEVEL (DEBUG, INFO, WARN or ERROR).
+# the JVM), QUORATE_AGENT_LOG_LEVEL (DEBUG, INFO, WARN or ERROR) and QUORATE_AGENT_SOCKET_LINK_DIRECTORY (where a link to
+# PostgreSQL's socket is kept).
 #
 # Durations are written 500ms, 6s, 2min or 1h; sizes 512kB, 64MB or 1GB; addresses host:port, with IPv6 as [::1]:7400.
 

@@ -8,7 +8,9 @@ import io.quorate.agent.founding.FoundingResult;
 import io.quorate.agent.founding.FoundingTiming;
 import io.quorate.agent.identity.IdentityException;
 import io.quorate.agent.lifetime.ServiceNotices;
+import io.quorate.agent.lifetime.SocketLink;
 import io.quorate.agent.lifetime.StopOrder;
+import io.quorate.agent.postgres.LocalSocket;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.transport.OwnTransport;
 import io.quorate.consensus.ratis.LogStartException;
@@ -85,9 +87,21 @@ final class AgentRun {
         if (before.isPresent()) {
             return before.get();
         }
-        AgentExit exit = runUntilEnd(config, isBootstrap, patience);
+        Optional<SocketLink> link = linkSocket(config);
+        AgentExit exit;
+        try {
+            exit = runUntilEnd(config, isBootstrap, patience);
+        } finally {
+            link.ifPresent(SocketLink::close);
+        }
         Optional<StopOrder> order = end.order();
         return order.isPresent() ? endNode(config, order.get()) : released.end().orElse(exit);
+    }
+
+    private static Optional<SocketLink> linkSocket(AgentConfig config) {
+        LocalSocket socket = new LocalSocket(config.directories().postgres());
+        return config.postgres()
+                .flatMap(server -> SocketLink.start(socket.file(server.listen().port()), System.getenv()));
     }
 
     private AgentExit runUntilEnd(AgentConfig config, boolean isBootstrap, Optional<Duration> patience)

@@ -16,9 +16,12 @@ final class EnvironmentOverrides {
     static final String PEERS_VARIABLE = Setting.VARIABLE_PREFIX + "PEERS";
     static final String PLACE = "environment";
 
-    /** Variables with our prefix that are no settings: they belong to the launcher, the command line and the log. */
-    static final Set<String> NO_SETTINGS =
-            Set.of("QUORATE_CONFIG", "QUORATE_AGENT_JAVA_OPTS", "QUORATE_AGENT_LOG_LEVEL");
+    /** Variables with our prefix that are no settings: they belong to the launcher, the command line, the log and the service. */
+    static final Set<String> NO_SETTINGS = Set.of(
+            "QUORATE_CONFIG",
+            "QUORATE_AGENT_JAVA_OPTS",
+            "QUORATE_AGENT_LOG_LEVEL",
+            "QUORATE_AGENT_SOCKET_LINK_DIRECTORY");
 
     /** What the scripts for a local cluster are told. */
     private static final String SCRIPTS_PREFIX = "QUORATE_LOCAL_";

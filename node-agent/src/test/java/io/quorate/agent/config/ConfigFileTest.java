@@ -166,6 +166,7 @@ class ConfigFileTest {
     void variables_of_the_launcher_are_no_settings() {
         assertThat(text.withVariable("QUORATE_AGENT_JAVA_OPTS", "-Xmx96m")
                         .withVariable("QUORATE_CONFIG", "/x")
+                        .withVariable("QUORATE_AGENT_SOCKET_LINK_DIRECTORY", "/run/postgresql")
                         .withVariable("PATH", "/bin")
                         .problems())
                 .isEmpty();

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.access;
 
+import io.quorate.agent.postgres.LocalSocket;
 import java.nio.file.Path;
 import java.util.Objects;
 
@@ -138,11 +139,11 @@ public record ServerFiles(Path data, Path state) {
     }
 
     public Path socketDirectory() {
-        return state.resolve("socket");
+        return new LocalSocket(state).directory();
     }
 
     public Path socket(int port) {
-        return socketDirectory().resolve(".s.PGSQL." + port);
+        return new LocalSocket(state).file(port);
     }
 
     public Path logDirectory() {

@@ -1,0 +1,44 @@
+package io.quorate.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The lines of the unit without which systemd's standards end PostgreSQL. No systemd runs here. */
+class ServiceUnitTest {
+    private static final Path FILES = Path.of(System.getProperty("basedir", "")).resolve("src/main/systemd");
+
+    private static List<String> unit() throws IOException {
+        return Files.readAllLines(FILES.resolve("quorate-agent.service"));
+    }
+
+    @Test
+    void the_lease_directory_is_made_at_boot_and_nothing_removes_it() throws IOException {
+        assertThat(unit()).noneMatch(line -> line.startsWith("RuntimeDirectory"));
+        // The last field is the age at which files are cleaned away.
+        assertThat(Files.readAllLines(FILES.resolve("quorate-agent.conf")))
+                .contains("d /run/quorate 0750 postgres postgres -");
+    }
+
+    @Test
+    void a_restart_signals_the_agent_alone() throws IOException {
+        assertThat(unit()).filteredOn(line -> line.startsWith("KillMode")).containsExactly("KillMode=process");
+    }
+
+    /** Only root is told during a shutdown that this is a stop. The guards would outlast it otherwise. */
+    @Test
+    void a_shutdown_stops_the_whole_node_while_the_network_is_there() throws IOException {
+        assertThat(unit())
+                .contains("After=network-online.target", "ExecStop=+/bin/sh /usr/lib/quorate/libexec/stop-unit")
+                .anyMatch(line -> line.startsWith("ExecStopPost=+/bin/sh /usr/lib/quorate/libexec/stop-unit "));
+    }
+
+    @Test
+    void the_agent_is_told_where_psql_looks_for_a_socket() throws IOException {
+        assertThat(unit()).contains("Environment=QUORATE_AGENT_SOCKET_LINK_DIRECTORY=/run/postgresql");
+    }
+}
