@@ -50,6 +50,11 @@ final class MemberCalls {
         commands.requireCoordinator();
         ClusterState state = views.now().state();
         Member member = member(request.getMember(), state.lastRaftIncarnation() + 1);
+        if (request.getNeedsInvitation()) {
+            requireTls();
+            // Tried, and given to nobody.
+            newcomers.invite(member.id(), MemberLife.of(member, state));
+        }
         Optional<NodeId> leaving = RequestChecks.node("in_place_of", request.getInPlaceOf());
         leaving.ifPresent(node -> requireMayLeave(node, Optional.of(member.id())));
         AddMember command = new AddMember(member, leaving, RequestChecks.requestedBy(request.getRequestedBy()));
@@ -105,12 +110,7 @@ final class MemberCalls {
     /** Nobody has to remember an invitation: it is good for a member until that has joined. */
     CompletableFuture<InviteMemberReply> invite(InviteMemberRequest request) {
         commands.requireCoordinator();
-        if (CallerGate.caller().isEmpty()) {
-            // Until a change to TLS has ended, plaintext may order everything else; but secrets stay good for longer.
-            throw Refusals.refused(
-                    "an invitation leads to the cluster's secrets, and is given by TLS only: finish the change"
-                            + " to TLS first ('clusterctl status' names who is left), then name a file with --access, or ask on a node");
-        }
+        requireTls();
         String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
         return confirmed().thenApply(state -> {
             Member member = joining(state, request.getNode());
@@ -125,6 +125,17 @@ final class MemberCalls {
             commands.noteOrder("invites the machine of " + member.id(), requestedBy);
             return reply;
         });
+    }
+
+    /** Until a change to TLS has ended, plaintext may order everything else; but secrets stay good for longer. */
+    private static void requireTls() {
+        if (CallerGate.caller().isEmpty()) {
+            throw Refusals.refused(
+                    "an invitation leads to the cluster's secrets, and is given by TLS only: finish the change"
+                            + " to TLS first ('clusterctl status' names who is left), then name a file with --access, or ask on a node."
+                            + " Without TLS a member is added by --raft, --api and --postgres; its machine gets the agent's file and"
+                            + " the secrets from you, and runs 'quorate-agent join --endpoints'");
+        }
     }
 
     /** A majority confirms first that this node still coordinates: it may have been replaced since. */

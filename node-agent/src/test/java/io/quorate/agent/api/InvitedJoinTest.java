@@ -28,11 +28,13 @@ import io.quorate.agent.identity.NodeIdentity;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.agent.transport.InvitedTransport;
+import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.AddMemberRequest;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.InviteMemberReply;
 import io.quorate.proto.v1.InviteMemberRequest;
@@ -245,7 +247,29 @@ class InvitedJoinTest {
 
             assertThatThrownBy(() -> plain.call().inviteMember(invite("node-d")))
                     .hasMessageContaining("is given by TLS only");
+            assertThatThrownBy(() -> plain.call().addMember(addToInvite()))
+                    .hasMessageContaining("is given by TLS only")
+                    .hasMessageContaining("--raft, --api and --postgres");
         }
+    }
+
+    @Test
+    void nobody_is_added_who_needs_an_invitation_and_could_get_none() throws Exception {
+        ClusterServiceGrpc.ClusterServiceBlockingStub operator = operator();
+        assertThat(operator.addMember(addToInvite()).getMember().getName()).isEqualTo("node-e");
+
+        Files.delete(secrets.resolve(Authority.KEY));
+
+        assertThatThrownBy(() -> operator.addMember(addToInvite())).hasMessageContaining("authority.key");
+    }
+
+    private static AddMemberRequest addToInvite() {
+        Member member = new Member(new NodeId("node-e"), MemberKind.DATA, "e:7400", "e:7401", "e:5432", 50, 3);
+        return AddMemberRequest.newBuilder()
+                .setMember(MemberCodec.toProto(member))
+                .setNeedsInvitation(true)
+                .setRequestedBy("anna")
+                .build();
     }
 
     private static InviteMemberRequest invite(String node) {

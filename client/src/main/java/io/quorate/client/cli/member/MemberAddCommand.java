@@ -164,6 +164,7 @@ final class MemberAddCommand implements Callable<Integer> {
                 .setInPlaceOf(leaving)
                 .setRequestedBy(Requester.name())
                 .setDryRun(isDryRun)
+                .setNeedsInvitation(!host.isEmpty())
                 .build();
     }
 }

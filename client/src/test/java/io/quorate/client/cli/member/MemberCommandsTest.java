@@ -82,6 +82,7 @@ class MemberCommandsTest {
 
         assertThat(result.out()).as(result.err()).isEqualTo("quorate-agent join h1:2 n4.20810.a.b\n");
         assertThat(result.err()).contains("n4 is a member now", "like a password");
+        assertThat(sent().getNeedsInvitation()).isTrue();
         assertThat(sent().getMember().getRaftAddress()).isEqualTo("h4:1");
         assertThat(sent().getMember().getApiAddress()).isEqualTo("h4:2");
         assertThat(sent().getMember().getPostgresAddress()).isEqualTo("h4:3");
