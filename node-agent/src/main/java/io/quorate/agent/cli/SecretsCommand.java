@@ -5,6 +5,8 @@ import io.quorate.agent.config.SecretFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,20 +29,28 @@ final class SecretsCommand implements Callable<Integer> {
     private CommandSpec spec = CommandSpec.create();
 
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
         PrintWriter err = spec.commandLine().getErr();
+        List<String> same =
+                List.of(spec.name(), "--directory", directory.toAbsolutePath().toString());
         try {
-            NewSecrets secrets = NewSecrets.in(directory, "--directory");
-            for (String name : SecretFiles.NAMES) {
-                spec.commandLine().getOut().println(secrets.make(name));
-            }
-            secrets.makeAuthority().forEach(spec.commandLine().getOut()::println);
-            return AgentExit.OK.code();
+            // What root adds to a node's secrets would keep its agent from starting.
+            Optional<Integer> ofOwner = OwnersProgram.runFor(directory, same, err);
+            return ofOwner.isPresent() ? ofOwner.get() : make().code();
         } catch (NewSecrets.RefusedException e) {
             err.println(e.getMessage());
         } catch (IOException e) {
             err.println("--directory: " + directory + " cannot be used: " + e);
         }
         return AgentExit.PRECONDITION.code();
+    }
+
+    private AgentExit make() throws IOException, NewSecrets.RefusedException {
+        NewSecrets secrets = NewSecrets.in(directory, "--directory");
+        for (String name : SecretFiles.NAMES) {
+            spec.commandLine().getOut().println(secrets.make(name));
+        }
+        secrets.makeAuthority().forEach(spec.commandLine().getOut()::println);
+        return AgentExit.OK;
     }
 }

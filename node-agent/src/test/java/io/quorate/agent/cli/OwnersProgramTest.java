@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** What root asks for, with a stand-in for the launcher. */
 class OwnersProgramTest {
@@ -59,6 +60,20 @@ class OwnersProgramTest {
 
         assertThat(run(etc.resolve("quorate-agent.yaml"))).contains(5);
         assertThat(folder.resolve("heard")).content().isEqualTo(NOBODY + " found\n" + NOBODY + " a b\n");
+    }
+
+    @Test
+    void secrets_are_added_by_the_user_to_whom_their_directory_belongs() throws Exception {
+        Path secrets = Files.createDirectory(folder.resolve("secrets"));
+        Files.setAttribute(secrets, "unix:uid", NOBODY);
+        Files.setAttribute(secrets, "unix:gid", NOBODY);
+
+        assertThat(new CommandLine(new SecretsCommand()).execute("--directory", secrets.toString()))
+                .isEqualTo(5);
+
+        assertThat(Files.readAllLines(folder.resolve("heard")))
+                .containsExactly(NOBODY + " secrets", NOBODY + " --directory", NOBODY + " " + secrets);
+        assertThat(secrets).isEmptyDirectory();
     }
 
     /** It has neither data nor a log. */
