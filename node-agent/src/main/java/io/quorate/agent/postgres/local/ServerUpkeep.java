@@ -142,7 +142,7 @@ public final class ServerUpkeep {
     }
 
     private String tell(String repaired) {
-        return log("put right what the nodes need, and somebody had changed: " + repaired);
+        return log("put right what the nodes need: " + repaired);
     }
 
     private String log(String what) {
