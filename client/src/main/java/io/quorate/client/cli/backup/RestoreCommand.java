@@ -16,6 +16,8 @@ import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,6 +42,7 @@ public final class RestoreCommand implements Callable<Integer> {
     private static final Duration LONGEST = Duration.ofDays(4);
 
     private final Invocation invocation;
+    private final Set<String> told = new HashSet<>();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -180,7 +183,8 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private void tell(UpgradeProgress progress, Timeouts since) {
-        if (!progress.getFinished()) {
+        // The check comes twice: before the question, and with the restore.
+        if (!progress.getFinished() && told.add(progress.getPhase())) {
             invocation.progress(RestartText.progress(since.elapsed().toMillis(), "restore", progress.getPhase()));
         }
     }

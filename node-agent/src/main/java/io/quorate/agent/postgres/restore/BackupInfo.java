@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * What the repository has for a stanza.
@@ -93,7 +92,7 @@ public record BackupInfo(
             JsonNode status = repository.path("status");
             if (status.path("code").asInt() == UNREADABLE) {
                 throw new IOException("pgbackrest cannot read the repository: "
-                        + status.path("message").asText().lines().limit(2).collect(Collectors.joining(" ")));
+                        + status.path("message").asText().lines().findFirst().orElse(""));
             }
         }
         return all.path(0);

@@ -11,16 +11,20 @@ final class CopyProgress implements Consumer<String> {
     private static final Pattern PROGRESS = Pattern.compile("[(, ]([0-9]{1,3})(?:\\.[0-9]+)?%\\)");
     private static final int ALL = 100;
     private static final int STEP = 10;
+    /** After each line: a small database needs none. */
+    private static final Duration QUIET = Duration.ofSeconds(3);
 
     private final Consumer<String> phases;
     private final LongSupplier nanoTime;
     private final long start;
+    private long toldAt;
     private int told;
 
     CopyProgress(Consumer<String> phases, LongSupplier nanoTime) {
         this.phases = phases;
         this.nanoTime = nanoTime;
         this.start = nanoTime.getAsLong();
+        this.toldAt = start;
     }
 
     @Override
@@ -30,9 +34,11 @@ final class CopyProgress implements Consumer<String> {
             return;
         }
         int percent = Math.min(ALL, Integer.parseInt(matcher.group(1)));
-        if (percent >= told + STEP) {
+        long now = nanoTime.getAsLong();
+        if (percent >= told + STEP && now - toldAt >= QUIET.toNanos()) {
+            toldAt = now;
             told = percent - percent % STEP;
-            long minutes = Duration.ofNanos(nanoTime.getAsLong() - start)
+            long minutes = Duration.ofNanos(now - start)
                     .multipliedBy(ALL - percent)
                     .dividedBy(percent)
                     .toMinutes();

@@ -199,7 +199,7 @@ class ServerBackupsIT {
     void a_proof_is_passed_while_a_table_is_locked() throws Exception {
         assertThat(keep()).isPresent();
         try (ServerSession load = a.openSession()) {
-            load.execute("BEGIN; TRUNCATE t");
+            load.execute("BEGIN; TRUNCATE public.t");
             assertThat(archived("CREATE TABLE other ()")).isNotEmpty();
 
             assertThat(prove()).contains("read every table");

@@ -14,8 +14,9 @@ class CopyProgressTest {
         List<String> told = new ArrayList<>();
         AtomicLong now = new AtomicLong();
         CopyProgress progress = new CopyProgress(told::add, now::get);
-        now.set(Duration.ofMinutes(10).toNanos());
+        progress.accept("P01 DETAIL: backup file /data/base/5/1 (8KB, 11.00%) checksum 1a2b");
         for (String percent : List.of("0.01", "25.00", "26.10", "100.00")) {
+            now.addAndGet(Duration.ofMinutes(5).toNanos());
             progress.accept("P01 DETAIL: backup file /data/base/5/1255 (768KB, " + percent + "%) checksum 1a2b");
         }
         assertThat(told).containsExactly("20 % copied, about 30 min left", "100 % copied");
