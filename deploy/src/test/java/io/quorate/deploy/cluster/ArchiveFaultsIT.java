@@ -72,8 +72,11 @@ class ArchiveFaultsIT {
                 assertTime(backups, moment, answers, all);
             }
 
+            List<String> earlier = backups.labels();
             backups.backUp();
-            List<String> labels = backups.labels();
+            List<String> labels = new ArrayList<>(backups.labels());
+            labels.removeAll(earlier);
+            assertThat(labels).as("backups after the faults").isNotEmpty();
             assertLatest(backups, labels.get(labels.size() - 1), all);
         }
     }
@@ -135,6 +138,7 @@ class ArchiveFaultsIT {
     private void cause(Fault fault, LocalCluster cluster, InsertLoad load, Runnable atOnce) {
         ClusterStatus before = cluster.awaitWhole(LocalCluster.STANDS);
         String primary = before.primary().orElseThrow();
+        int sessions = load.sessions();
         try {
             switch (fault) {
                 case HOST_KILLED -> cluster.crash(primary, "host");
@@ -146,7 +150,10 @@ class ArchiveFaultsIT {
         } finally {
             atOnce.run();
         }
-        if (fault != Fault.AGENT_KILLED_AND_BACK_AT_ONCE) {
+        if (fault == Fault.POSTGRES_KILLED) {
+            // An agent that has only just started keeps its lease, and promotes its server anew in the same epoch.
+            awaitNoting(cluster, "the client has a new session", () -> load.sessions() > sessions);
+        } else if (fault != Fault.AGENT_KILLED_AND_BACK_AT_ONCE) {
             awaitNoting(
                     cluster,
                     "a later epoch acknowledges a row",
