@@ -109,6 +109,11 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("slots.txt");
     }
 
+    /** The number of the last timeline before which the WAL archive is known to have a gap. */
+    public Path archiveGap() {
+        return state.resolve("archive_gap.txt");
+    }
+
     /** Up to where the WAL archive is whole. */
     public Path archiveMark() {
         return state.resolve("archive.txt");

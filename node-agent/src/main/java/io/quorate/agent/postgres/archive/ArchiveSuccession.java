@@ -127,6 +127,9 @@ public final class ArchiveSuccession {
         TimelineHistory history = on.history().read(own);
         Optional<WalPosition> whole = mark.read().map(former(history, promotions)::onOwnLine);
         FormerWal former = whole.isPresent() ? FormerWal.of(wal.names(), history, whole.get(), bytes) : FormerWal.NONE;
+        if (former.missingFrom().isPresent()) {
+            on.writer().write(on.files().archiveGap(), own.number() + "\n");
+        }
         InheritedFiles files = new InheritedFiles(on);
         files.handOver(session, former.segments());
         return new Inheritance(own, former, files, false);

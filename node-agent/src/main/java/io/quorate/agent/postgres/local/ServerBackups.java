@@ -123,7 +123,7 @@ public final class ServerBackups {
         });
     }
 
-    /** Not so if it is of WAL that was given up, or lacks a tablespace: making one is not replayed beside living data. */
+    /** Not so if it is of WAL that was given up, lies before a gap in the archive, or lacks a tablespace: making one is not replayed beside living data. */
     private boolean leadsToPresent(PgBackRest tool, StoredBackup newest, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         TimelineHistory own = on.history().newest().orElseGet(TimelineHistory::first);
@@ -133,10 +133,22 @@ public final class ServerBackups {
                         .noneMatch(fork -> fork.timeline().equals(end.timeline())
                                 && !end.lsn().isAfter(fork.lsn())))
                 .isPresent();
+        long gap = Math.min(gap(), own.timeline().number());
+        boolean isBeforeGap =
+                newest.walEnd().filter(end -> end.timeline().number() < gap).isPresent();
         List<String> tablespaces = tablespaces();
         return !isGivenUp
+                && !isBeforeGap
                 && (tablespaces.isEmpty()
                         || tool.tablespaces(newest, deadline).keySet().containsAll(tablespaces));
+    }
+
+    /** The timeline that follows the last one; 0 for none. */
+    private long gap() throws IOException {
+        String text = Files.exists(on.files().archiveGap())
+                ? RawText.read(on.files().archiveGap()).strip()
+                : "";
+        return text.matches("[0-9]{1,10}") ? Long.parseLong(text) : 0;
     }
 
     /** OIDs of those that lie outside of the data directory. */
@@ -159,7 +171,7 @@ public final class ServerBackups {
 
     /** Changes when a backup may have become due, or possible, whatever the time is. Waits for no server. */
     public String circumstances() throws IOException {
-        return on.processes().postmaster() + " " + tablespaces();
+        return on.processes().postmaster() + " " + gap() + " " + tablespaces();
     }
 
     /** The file that the archiver is at; empty when none waits. Waits for no server. */

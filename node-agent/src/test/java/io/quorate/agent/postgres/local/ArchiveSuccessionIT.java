@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.postgres.access.HistoryFiles;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.process.DurableFiles;
 import io.quorate.agent.process.FileOwner;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A primary is lost before it has archived its last WAL, and numbers of timelines with it. */
@@ -83,6 +85,58 @@ class ArchiveSuccessionIT {
 
         assertThat(files(archive)).contains("00000002.history", "00000003.history", "00000004.history");
         assertThat(restoredRows()).containsExactly("3000");
+    }
+
+    /** How far a promotion has come when its node is lost. */
+    private enum Step {
+        RESERVED,
+        PLACEHOLDERS_WRITTEN,
+        PROMOTED,
+        HISTORY_ARCHIVED,
+        SEGMENT_ARCHIVED
+    }
+
+    /** The agent of the next primary is lost, too, after its first look at the archive. */
+    @Tag("slow")
+    @ParameterizedTest
+    @EnumSource
+    void a_restore_has_all_rows_at_whichever_step_a_promotion_was_lost(Step step) throws Exception {
+        WalPosition whole = serveAndBackUp("test ! -e %1$s/%%f && cp %%p %1$s/%%f");
+        a.server().upkeep().archive().heard(whole);
+        loseWithWalThatIsNotArchived();
+        losePromotionOfB(step);
+
+        archiveBy(a, "test ! -e %1$s/%%f && cp %%p %1$s/%%f");
+        a.done(a.server().startFenced(LIMIT));
+        promote(a, 5);
+        assertThat(look(a.server().upkeep().archive())).hasSizeLessThan(2);
+        ServerArchive fed = a.restartAgent().upkeep().archive();
+        a.execute("INSERT INTO t SELECT generate_series(1, 1000)");
+        String end = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
+        awaitBeside(fed, () -> isWholeIn(5, fed) && files(archive).contains(end));
+
+        assertThat(restoredRows()).containsExactly("3000");
+    }
+
+    private void losePromotionOfB(Step step) throws Exception {
+        if (step == Step.PLACEHOLDERS_WRITTEN) {
+            assertThat(new HistoryFiles(b.settings().data()).reserve(new Timeline(4)))
+                    .hasSize(1);
+        } else if (step != Step.RESERVED) {
+            if (step == Step.PROMOTED) {
+                archiveBy(b, "false");
+                b.done(b.server().reload(LIMIT));
+            }
+            servers.promote(b, 4);
+        }
+        if (step == Step.HISTORY_ARCHIVED || step == Step.SEGMENT_ARCHIVED) {
+            servers.await(() -> files(archive).contains("00000004.history"), () -> "b has archived its history");
+        }
+        if (step == Step.SEGMENT_ARCHIVED) {
+            String last = writeSegments(b).get(2);
+            servers.await(() -> files(archive).contains(last), () -> "b has archived " + last);
+        }
+        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
     }
 
     /** Its first file came through, and the next ones do not: the command fails as quickly as one that refuses what it has. */

@@ -11,6 +11,9 @@ import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -191,6 +194,23 @@ class ServerBackupsIT {
         assertThat(keep()).isPresent();
 
         assertThatThrownBy(this::prove).hasMessageContaining("cannot be read").hasMessageContaining("invalid page");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_backup_is_due_after_a_gap_in_the_archive_and_not_after_each_promotion() throws Exception {
+        assertThat(keep()).isPresent();
+        a.done(a.server().stopFast(LIMIT));
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, 3);
+        assertThat(keep()).isEmpty();
+
+        ServerArchive fed = a.server().upkeep().archive();
+        fed.heard(new WalPosition(new Timeline(2), new Lsn(1)));
+        List<String> unused = fed.look(List.of(), LIMIT);
+
+        assertThat(keep()).as("no node has the first segment").isPresent();
+        assertThat(keep()).isEmpty();
     }
 
     /** A nightly load: the lock is held when the last segment ends. */
