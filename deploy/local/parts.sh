@@ -11,7 +11,7 @@ on_real_nodes=$(printf ',io/quorate/deploy/cluster/%s' SettingsIT RejoinIT Rolli
 
 # Each part is a name and arguments for Maven. Those that find most come first.
 run_parts() {
-    local config commit version only=(-am -Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
+    local config commit version left_out only=(-am -Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
     commit=$(tested_commit) || say "this checkout is not the same as a commit: no part is kept in mind"
     [[ $commit && ! $again ]] || rm -f "$passed_parts" "$project_root"/target/endurance-*.txt
 
@@ -22,8 +22,13 @@ run_parts() {
             '-Dchaos.groups=chaos-smoke & slow' -DexcludedGroups=nothing
     fi
     for version in "${postgresql_versions[@]}"; do
+        left_out=''
+        if ! pgbackrest_knows "$version"; then
+            say "$(pgbackrest version) does not know PostgreSQL $version: backups are not tested with it"
+            left_out=',!ServerBackupsIT'
+        fi
         part "servers of PostgreSQL $version" -pl node-agent "${only[@]}" -Dexcluded.integration-tests=slow \
-            -Dit.test='io/quorate/agent/**/*IT,!SimulationIT,!SeededBugsIT' \
+            -Dit.test='io/quorate/agent/**/*IT,!SimulationIT,!SeededBugsIT'"$left_out" \
             -Dpostgres.version="$version"
         part "real nodes with PostgreSQL $version" -pl deploy "${only[@]}" -Dpostgres.version="$version" \
             -Dit.test="${on_real_nodes:1}"
@@ -42,6 +47,18 @@ run_parts() {
         -Dendurance.record="$project_root/target/endurance-$commit.txt"
     part "overhead" -Pendurance -pl deploy "${only[@]}" -Dit.test=OverheadIT
     tell_parts
+}
+
+# Debian 12 has 2.45. The versions are those of deploy/docs/backup-repositories.md.
+pgbackrest_knows() {
+    local needed
+    case $1 in
+        16) needed=2.46 ;;
+        17) needed=2.53.1 ;;
+        18) needed=2.55 ;;
+        *) return 0 ;;
+    esac
+    printf 'pgBackRest %s\n%s\n' "$needed" "$(pgbackrest version)" | sort --check=quiet --version-sort
 }
 
 # Runs Maven with these arguments, unless it has passed with them. A part that fails keeps no other from being run.
