@@ -63,6 +63,9 @@ class GuardTest {
 
         assertThat(GuardPlace.inUse(data, other)).isEqualTo(scene.lease);
         assertThat(GuardPlace.inUse(data, scene.lease)).isEqualTo(scene.lease);
+        assertThat(GuardPlace.inUse(data, other, Set.of("4711")))
+                .as("another user's guard chooses nothing")
+                .isEqualTo(other);
         assertThat(GuardPlace.inUse(directory.resolve("other-data"), other)).isEqualTo(other);
 
         assertThat(scene.guard.leave(Duration.ofSeconds(20))).isTrue();
