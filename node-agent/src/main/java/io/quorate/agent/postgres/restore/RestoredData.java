@@ -176,9 +176,10 @@ public final class RestoredData {
                 .isPresent();
     }
 
-    /** A recovery stops before the first commit after its time. A DROP DATABASE that is under way has done its work by then. */
+    /** A recovery stops before the first commit after its time. A DROP DATABASE that is under way has done its work by then; one of before the backup was broken off. */
     private void requireWholeDatabases(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        String dropped = server.ask(HALF_DROPPED, deadline)
+        String dropped = server.ask(
+                        HALF_DROPPED + " AND age(xmax) <= age('" + server.firstTransaction() + "'::xid)", deadline)
                 .orElseThrow(() -> new OperationFailed("the databases of the restored data cannot be listed"));
         if (!dropped.isEmpty()) {
             throw new OperationFailed("the next commit after that time drops the database " + dropped

@@ -190,6 +190,12 @@ final class ScratchServer {
         return WalSupply.isReplayed(work);
     }
 
+    /** The number that the first transaction after the backup's beginning has got. */
+    String firstTransaction() {
+        String next = first.orElseThrow().fields().getOrDefault("Latest checkpoint's NextXID", "");
+        return next.substring(next.indexOf(':') + 1);
+    }
+
     private String complaint() throws IOException {
         Optional<String> refusal = WalSupply.refusal(work);
         if (refusal.isPresent()) {
