@@ -93,7 +93,7 @@ class ArchiveFaultsIT {
                 awaitRows(cluster, load, 1 + draws.nextInt(MOST_ROWS));
                 if (draws.nextBoolean()) {
                     // A segment that the archiver may not have taken when the fault comes.
-                    backups.sql("SELECT pg_switch_wal()");
+                    endSegment(cluster);
                 }
                 if (round % 4 == 1) {
                     inBackups += causeInBackup(faults.get(round), cluster, backups, load) ? 1 : 0;
@@ -108,6 +108,16 @@ class ArchiveFaultsIT {
             tell(load.count() + " rows were acknowledged; " + inBackups + " faults have met a backup");
         }
         return load.acknowledgements().all();
+    }
+
+    /** An agent that was killed may be back too late for its lease: then the primary changes after the cluster has looked whole. */
+    private static void endSegment(LocalCluster cluster) {
+        cluster.awaitThat(
+                "a primary ends its segment",
+                LocalCluster.STANDS,
+                () -> cluster.run("psql", "PRIMARY", "-c", "SELECT pg_switch_wal()")
+                                .exitCode()
+                        == 0);
     }
 
     /** The copying stands still until the fault has come. Returns whether it was met: the backup may have been quicker. */
