@@ -73,9 +73,12 @@ final class ClusterChecks {
 
     /** Not for the archive, which has a check of its own. */
     static Judgement backup(ClusterStatus status) {
+        if (!isConfirmed(status)) {
+            return UNCONFIRMED;
+        }
         Optional<BackupState> told = BackupState.of(status);
         if (told.isEmpty()) {
-            return isConfirmed(status) ? Judgement.ok("no backups") : UNCONFIRMED;
+            return Judgement.ok("no backups");
         }
         BackupState state = told.get();
         List<String> alarms = state.alarms().stream()

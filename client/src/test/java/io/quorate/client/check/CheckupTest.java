@@ -54,6 +54,18 @@ class CheckupTest {
                         .isEqualTo(OK));
     }
 
+    @Test
+    void backups_are_not_ok_by_what_a_minority_says() {
+        ClusterStatus.Builder status = Statuses.partial();
+        status.getMembersBuilderList()
+                .forEach(member -> member.getStatusBuilder().getBackupsBuilder().setDumpAgeMs(1));
+
+        assertThat(new Checkup(status.build(), NodeAnswers.healthy(), STANDARD)
+                        .run(List.of(Check.BACKUP), Optional.empty()))
+                .extracting(finding -> finding.judgement().verdict())
+                .containsExactly(Verdict.UNKNOWN);
+    }
+
     @ParameterizedTest
     @EnumSource
     void nothing_is_ok_that_is_not_known(Check check) {
