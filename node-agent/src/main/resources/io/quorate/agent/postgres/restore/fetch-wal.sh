@@ -54,7 +54,8 @@ else
 fi
 
 if [ -n "$segment" ] && [ -n "$waldump" ]; then
-    [ -x "$waldump" ] || refuse "there is no $waldump"
+    # Its exit code says nothing later: it fails at the end of every segment.
+    "$waldump" --version >/dev/null 2>&1 || refuse "$waldump cannot be run, so it is not known whether $name makes a tablespace"
     if makes_tablespace; then
         refuse "$name makes a tablespace, and would write into that of the present data: use a later backup, or another host"
     fi
