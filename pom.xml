@@ -392,6 +392,9 @@
             <showWarnings>true</showWarnings>
             <compilerArgs>
               <arg>${quorate.lint}</arg>
+              <!-- Texts are joined by plain code. What javac does otherwise is put together by the JVM at its first use: in every run of
+                   clusterctl, and in an agent's first failover. -->
+              <arg>-XDstringConcat=inline</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
