@@ -193,15 +193,35 @@ final class RaftNode implements AutoCloseable {
 
     /** Whether this leader has heard from a majority of these within the limit; it counts itself if it is one of them. */
     boolean reachesMajorityOf(Collection<RaftPeer> voters, Duration limit) {
+        long reached = heardAmong(voters, limit).size()
+                + voters.stream().filter(this::isSelf).count();
+        return 2 * reached > voters.size();
+    }
+
+    /** The followers among these that have answered this leader within the limit; none unless it leads. */
+    List<RaftPeer> heardAmong(Collection<RaftPeer> voters, Duration limit) {
+        if (!division.getInfo().isLeader()) {
+            return List.of();
+        }
         Set<ByteString> heard = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
                 .filter(follower -> follower.getLastRpcElapsedTimeMs() <= limit.toMillis())
                 .map(follower -> follower.getId().getId())
                 .collect(Collectors.toSet());
-        long reached = voters.stream()
-                .map(RaftPeer::getId)
-                .filter(voter -> voter.equals(server.getId()) || heard.contains(voter.toByteString()))
-                .count();
-        return 2 * reached > voters.size();
+        return voters.stream()
+                .filter(voter -> !isSelf(voter) && heard.contains(voter.getId().toByteString()))
+                .toList();
+    }
+
+    /** Also those that come or leave. */
+    List<RaftPeer> otherVoters() {
+        return division.getRaftConf().getAllPeers().stream()
+                .filter(voter -> !isSelf(voter))
+                .toList();
+    }
+
+    /** Ends the connections that this node has opened to that one. What is sent next opens new ones. */
+    void connectAnew(RaftPeer voter) {
+        server.getServerRpc().handleException(voter.getId(), new IOException("the network was cut"), true);
     }
 
     boolean isSelf(RaftPeer peer) {

@@ -43,6 +43,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
     private final LeaderDuties leaderDuties;
     private final VoterChanges voterChanges;
     private final FormatSnapshots formatSnapshots;
+    private final LinkWatch links;
 
     private RatisClusterLog(RatisSettings settings, GrpcServices.Customizer network) throws LogStartException {
         LogEvents events = new Events();
@@ -52,6 +53,8 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         leaderDuties = new LeaderDuties(node, submissions, settings.tuning());
         voterChanges = new VoterChanges(node);
         formatSnapshots = new FormatSnapshots(node, submissions, storedFormat);
+        links = new LinkWatch(node);
+        links.start();
         listener.start();
     }
 
@@ -138,6 +141,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         }
         death.compareAndSet(null, "the log is closed");
         submissions.close();
+        links.close();
         listener.close();
         node.close();
     }

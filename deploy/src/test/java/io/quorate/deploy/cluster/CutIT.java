@@ -29,6 +29,8 @@ class CutIT {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration TWO_LEASES = LEASE.multipliedBy(2);
     private static final Duration LONGER_THAN_LEASE = LEASE.plusSeconds(3);
+    private static final Duration LONG_CUT = Duration.ofSeconds(29);
+    private static final Duration AFTER_LONG_CUT = Duration.ofSeconds(18);
     private static final int ROWS = 20;
     private static final int ATTEMPTS = 10;
 
@@ -130,6 +132,26 @@ class CutIT {
             awaitRowsBegunAfter(cut + LONGER_THAN_LEASE.toNanos(), load);
             cluster.await(standby + " is out of reach", Incident.WRITABLE, now -> isOutOfReach(now, standby));
             assertNoFailover(report("standby " + standby + " cut off", load, null, heal(standby)));
+        }
+    }
+
+    /** TCP would try again 51 s after the cut. Nobody leads meanwhile, so every connection of Raft has something to send. */
+    @Tag("slow")
+    @Test
+    void nodes_that_were_all_cut_off_from_each_other_for_long_are_a_cluster_soon_after() throws SQLException {
+        try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
+            cluster.namesBut(primary).forEach(cluster.network::cut);
+            long cut = System.nanoTime();
+            cluster.awaitThat(
+                    "the cut has lasted", Incident.STREAMS, () -> System.nanoTime() - cut > LONG_CUT.toNanos());
+
+            long healed = momentAfter(cluster.network::heal);
+            awaitRowsBegunAfter(healed, load);
+            cluster.awaitWhole();
+            Duration whole = Duration.ofNanos(System.nanoTime() - healed);
+
+            report("all cut off for " + LONG_CUT.toSeconds() + " s", load, null, whole);
+            assertThat(whole).isLessThan(AFTER_LONG_CUT);
         }
     }
 
