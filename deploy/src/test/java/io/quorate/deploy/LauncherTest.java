@@ -53,6 +53,10 @@ class LauncherTest {
                         .lines())
                 .containsExactly(
                         "-Xmx128m",
+                        "-Xms20m",
+                        "-Xmn8m",
+                        "-XX:MinHeapFreeRatio=20",
+                        "-XX:MaxHeapFreeRatio=40",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-XX:-UsePerfData",

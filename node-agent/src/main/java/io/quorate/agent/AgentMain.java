@@ -7,6 +7,7 @@ import io.quorate.agent.lifetime.ServiceNotices;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -30,11 +31,22 @@ public final class AgentMain {
         RATIS_CHANNELS.setLevel(Level.SEVERE);
         // Every node has a key on this curve. Otherwise a key on another one is made for each connection, too.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
+        useSmallBuffers();
         ShippedLibraries.use(Path.of(System.getProperty(ShippedLibraries.HOME, ".")));
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         int exit = new AgentCli(launcher(), dataDirectoryWork(), System.getenv(), out, err).run(arguments);
         System.exit(exit);
+    }
+
+    /** Netty is made for much traffic: it would take megabytes at once for each processor. Ratis has a Netty of its own. */
+    private static void useSmallBuffers() {
+        for (String netty : List.of("io.netty", "org.apache.ratis.thirdparty.io.netty")) {
+            System.getProperties().putIfAbsent(netty + ".allocator.numDirectArenas", "1");
+            System.getProperties().putIfAbsent(netty + ".allocator.numHeapArenas", "1");
+            // Pieces of 512 KiB.
+            System.getProperties().putIfAbsent(netty + ".allocator.maxOrder", "6");
+        }
     }
 
     private static AgentLauncher launcher() {
