@@ -45,7 +45,8 @@ record AgentLog(Path file, int linesBefore) {
                 : Optional.empty();
     }
 
-    private Optional<Instant> timeOf(String text) {
+    /** Of the first line with this text. */
+    Optional<Instant> timeOf(String text) {
         return since().stream()
                 .filter(line -> line.contains(text))
                 .findFirst()

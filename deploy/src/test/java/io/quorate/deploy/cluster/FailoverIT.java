@@ -2,8 +2,14 @@ package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -35,6 +41,33 @@ class FailoverIT {
             Duration rejoin = incident.awaitStreaming(incident.primary(), crash);
             assertReplaced(incident, incident.report("PostgreSQL killed", load, rejoin), AFTER_RELEASE);
             incident.assertLastReason(incident.primary() + " released the lease");
+        }
+    }
+
+    /** It would not notice the end of its postmaster before its statement ends. */
+    @Tag("slow")
+    @Test
+    void a_session_that_outlives_the_postmaster_holds_no_failover_up(Incident incident) throws Exception {
+        LocalCluster cluster = incident.cluster();
+        AgentLog log = AgentLog.of(cluster.node(incident.primary()));
+        try (InsertLoad load = incident.load();
+                Connection session = DriverManager.getConnection(cluster.jdbcUrlOf(incident.primary(), REJOIN));
+                Statement statement = session.createStatement()) {
+            FutureTask<Boolean> busy = new FutureTask<>(() -> statement.execute(
+                    "DO $$ BEGIN RAISE LOG 'busy'; WHILE clock_timestamp() < now() + '30 s' LOOP END LOOP; END $$"));
+            new Thread(busy, "busy-session").start();
+            Path serverLog = cluster.node(incident.primary()).resolve("state/postgres/log/postgresql.log");
+            cluster.awaitThat(
+                    "it is busy", REJOIN, () -> Files.readString(serverLog).contains("LOG:  busy"));
+
+            cluster.killPostmaster(incident.primary());
+
+            incident.awaitSuccessor(load);
+            assertThat(Duration.between(
+                            log.timeOf("the postmaster has gone").orElseThrow(),
+                            log.timeOf("rule=\"N03\"").orElseThrow()))
+                    .isLessThan(Duration.ofSeconds(3));
+            assertReplaced(incident, incident.report("postmaster killed", load, Duration.ZERO), AFTER_RELEASE);
         }
     }
 

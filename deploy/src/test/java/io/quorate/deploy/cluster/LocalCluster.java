@@ -295,6 +295,18 @@ final class LocalCluster implements AutoCloseable {
         succeed("crash", name, part);
     }
 
+    /** That process alone, as the kernel does it when memory runs out. */
+    void killPostmaster(String name) {
+        try {
+            String pid =
+                    Files.readAllLines(data(name).resolve("postmaster.pid")).get(0);
+            assertThat(ProcessHandle.of(Long.parseLong(pid)).orElseThrow().destroyForcibly())
+                    .isTrue();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot find the postmaster of " + name, e);
+        }
+    }
+
     /** SIGKILL to everything of these nodes, at about the same time. */
     void crashHosts(List<String> names) {
         names.parallelStream().forEach(name -> crash(name, "host"));

@@ -22,6 +22,12 @@ public final class NodeFactsReader {
     public static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
 
     /**
+     * Processes whose postmaster has gone end by themselves within this time, unless they are in the midst of a statement. Those would go on for as
+     * long as that takes, and nobody can take over before they have ended.
+     */
+    static final Duration LONGEST_ORPHANS = Duration.ofMillis(50);
+
+    /**
      * A holder's server that is still on its way up after this time, outside of an operation, counts as hung: while it holds the
      * lease nobody else can take over. Crash recovery from a checkpoint of a few minutes ago takes seconds, at worst some tens of
      * them; what needs longer is started once more, in an operation that has minutes, and if that fails the lease is given back. A
@@ -100,7 +106,7 @@ public final class NodeFactsReader {
             case STARTING -> standing.isMine() && startsForTooLong(view) ? Server.HUNG : Server.STARTING;
             case IN_RECOVERY -> seen.position().isPresent() ? Server.STANDBY : silentAs(Server.SILENT, view);
             case PRIMARY -> seen.writesHang() ? silentAs(Server.STALLED, view) : Server.PRIMARY;
-            case UNRESPONSIVE -> silentAs(Server.SILENT, view);
+            case UNRESPONSIVE -> outlivesItsPostmaster(view) ? Server.HUNG : silentAs(Server.SILENT, view);
             case DISPLACED -> Server.DISPLACED;
             case FOREIGN -> Server.FOREIGN;
             case REFUSING -> Server.REFUSING;
@@ -110,6 +116,13 @@ public final class NodeFactsReader {
 
     private static Server bare(DataDirectory directory) {
         return directory == DataDirectory.EMPTY ? Server.NO_DATA : Server.UNFINISHED;
+    }
+
+    private static boolean outlivesItsPostmaster(NodeView view) {
+        return view.memory()
+                .orphaned()
+                .filter(time -> time.compareTo(LONGEST_ORPHANS) > 0)
+                .isPresent();
     }
 
     private static boolean startsForTooLong(NodeView view) {

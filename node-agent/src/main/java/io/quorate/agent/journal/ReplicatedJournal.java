@@ -5,6 +5,7 @@ import io.quorate.consensus.command.DecisionBatch;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.log.Proposals;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.DecisionLog;
 import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.NodeId;
@@ -27,6 +28,8 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedJournal.class);
     private static final Duration PROPOSAL_DEADLINE = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration GATHERING = Duration.ofMillis(100);
+    private static final Duration LONGEST_GATHERING = Duration.ofSeconds(1);
     private static final Duration LONGEST_END = Duration.ofSeconds(1);
 
     private final NodeId self;
@@ -82,6 +85,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
     private void run() {
         try {
             while (awaitNotes()) {
+                giveWay();
                 forgetRecorded();
                 List<LoggedDecision> next = next();
                 if (next.isEmpty() || record(next)) {
@@ -101,6 +105,21 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
             wait();
         }
         return !waiting.isEmpty();
+    }
+
+    /** While the primary changes, clients wait for every command in the log: notes come after those, and together. */
+    private synchronized void giveWay() throws InterruptedException {
+        long begin = System.nanoTime();
+        boolean waits = !isClosing;
+        while (waits) {
+            wait(GATHERING.toMillis());
+            ClusterState state = log.applied().state();
+            waits = !isClosing
+                    && (state.lease().isEmpty()
+                            || state.established().isEmpty()
+                            || state.switchover().isPresent())
+                    && System.nanoTime() - begin < LONGEST_GATHERING.toNanos();
+        }
     }
 
     private synchronized List<LoggedDecision> next() {

@@ -258,7 +258,6 @@ public final class AgentLoop implements AutoCloseable {
         guard = parts.guard().complete();
         ClusterState state = applied.state();
         parts.server().belongTo(state);
-        watch.hurry(pollingRate.isDue(state, server));
         if (state.isInMaintenance(parts.self())) {
             memory.leftToOperator();
         }
@@ -271,15 +270,16 @@ public final class AgentLoop implements AutoCloseable {
             orders.look(server.get(), state.lastEpoch());
             own.publish(view(state, server.get()));
         }
+        watch.hurry(pollingRate.isDue(state, server, memory.view()));
         coordinator.turn(applied, own.withOthers());
     }
 
     private void decideForNode(AppliedState applied, ServerObservation seen) {
-        if (parts.isWitness()) {
-            leaveWithTheLog();
-            return;
+        // A witness has no server to decide about.
+        if (parts.isWitness() && parts.log().health() instanceof LogHealth.Dead dead) {
+            parts.exit().accept(dead.reason());
         }
-        if (isFenced || actions.stop().isDone()) {
+        if (parts.isWitness() || isFenced || actions.stop().isDone()) {
             return;
         }
         for (int i = 0; i < ACTIONS_PER_TURN; i++) {
@@ -287,10 +287,12 @@ public final class AgentLoop implements AutoCloseable {
             SyncWork standbys = sync.work(view);
             NodeFacts facts = NodeFactsReader.read(view, standbys);
             NodeDecision decision = NodeRules.decide(facts);
-            reporter.tell(view.state().lastEpoch(), facts, decision);
             // Ended again by what was seen before, it would be the next one that is ended.
-            boolean isEndedAlready = decision.action() == NodeAction.END_AT_ONCE && seenAt != ended();
-            if (isClosed || isFenced || isEndedAlready || decision.action() == NodeAction.WAIT) {
+            if (decision.action() == NodeAction.END_AT_ONCE && seenAt != ended()) {
+                return;
+            }
+            reporter.tell(view.state().lastEpoch(), facts, decision);
+            if (isClosed || isFenced || decision.action() == NodeAction.WAIT) {
                 return;
             }
             boolean isMoreToDo = actions.perform(decision, view, standbys);
@@ -298,13 +300,6 @@ public final class AgentLoop implements AutoCloseable {
             if (!isMoreToDo) {
                 return;
             }
-        }
-    }
-
-    /** A witness has no server to decide about. */
-    private void leaveWithTheLog() {
-        if (parts.log().health() instanceof LogHealth.Dead dead) {
-            parts.exit().accept(dead.reason());
         }
     }
 

@@ -43,6 +43,7 @@ final class EmergencyStop implements AutoCloseable {
     /** An operation has stopped the server in order. */
     void stoppedInOrder() {
         count.incrementAndGet();
+        afterwards.run();
     }
 
     /** How often the server was stopped, or that was tried: what was seen of it before the last time says nothing any more. */

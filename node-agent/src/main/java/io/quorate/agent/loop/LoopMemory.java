@@ -34,6 +34,7 @@ final class LoopMemory {
     private static final Duration FAILURE_IS_TOLD = FAILED_CLONE_IS_TOLD;
 
     private final Stopwatch silence;
+    private final Stopwatch orphaned;
     private final Stopwatch starting;
     private final Stopwatch notStreaming;
     private final Stopwatch sinceSlots;
@@ -54,6 +55,7 @@ final class LoopMemory {
     private String failure = "";
     private String cloneFailure = "";
     private Optional<Lsn> replayed = Optional.empty();
+    private boolean hadPostmaster;
     private boolean rewindTried;
     private boolean restartInPlace;
     private long failedSwitchover;
@@ -63,6 +65,7 @@ final class LoopMemory {
 
     LoopMemory(LongSupplier nanoTime) {
         silence = new Stopwatch(nanoTime);
+        orphaned = new Stopwatch(nanoTime);
         starting = new Stopwatch(nanoTime);
         notStreaming = new Stopwatch(nanoTime);
         sinceSlots = new Stopwatch(nanoTime);
@@ -88,6 +91,7 @@ final class LoopMemory {
                 handOver.reason(),
                 cut,
                 silence.elapsed(),
+                Optional.of(orphaned).filter(Stopwatch::isRunning).map(Stopwatch::elapsed),
                 starting.elapsed(),
                 notStreaming.elapsed(),
                 isDataUnusable(),
@@ -136,7 +140,14 @@ final class LoopMemory {
     /** While an operation starts, stops or replaces the server, nobody expects an answer of it. */
     void trackSilence(ServerObservation seen) {
         boolean isSilent = seen.process() == ServerProcess.UNRESPONSIVE || seen.writesHang();
-        silence.track(isSilent && (operation.isEmpty() || onlyTends));
+        boolean isExpected = operation.isEmpty() || onlyTends;
+        silence.track(isSilent && isExpected);
+        // A look that has not ended in time repeats the postmaster of the one before: only one that was there can have
+        // gone.
+        boolean isWithout = seen.process() == ServerProcess.UNRESPONSIVE
+                && seen.postmaster().isEmpty();
+        orphaned.track(isExpected && isWithout && (hadPostmaster || orphaned.isRunning()));
+        hadPostmaster = seen.postmaster().isPresent();
     }
 
     /** This agent saw its server as primary under a safe lease. */
@@ -155,6 +166,7 @@ final class LoopMemory {
         if (!onlyTends) {
             cut = Optional.empty();
             answer = Optional.empty();
+            orphaned.stop();
         }
     }
 

@@ -255,6 +255,7 @@ final class NodeActions {
         PromoteOperation promotion = new PromoteOperation(parts, proposals, view, set);
         return asHolder(view, "promoting", promotion::run, done -> {
             sync.promoted(set, view.others());
+            memory.lookedAtSlots();
             note("is primary of epoch " + view.state().lastEpoch());
         });
     }

@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.consensus.model.ClusterState;
@@ -12,6 +13,9 @@ import java.util.function.LongSupplier;
 final class PollingRate {
     /** Standbys that are there confirm within a second or two; for those that are not, it may be days. */
     static final Duration LONGEST_FOR_ADMISSION = Duration.ofSeconds(5);
+
+    /** Of processes without a postmaster. In a pause nobody ends them. */
+    static final Duration LONGEST_FOR_END = Duration.ofSeconds(1);
 
     private final NodeId self;
     private final Stopwatch awaitsAdmission;
@@ -26,15 +30,26 @@ final class PollingRate {
      *
      * @param server as it was seen last; empty before the first look
      */
-    boolean isDue(ClusterState state, Optional<ServerObservation> server) {
+    boolean isDue(ClusterState state, Optional<ServerObservation> server, NodeMemory memory) {
         awaitsAdmission.track(
                 server.filter(seen -> awaitsAdmission(state, seen)).isPresent());
         boolean isAdmissionNear =
                 awaitsAdmission.isRunning() && awaitsAdmission.elapsed().compareTo(LONGEST_FOR_ADMISSION) < 0;
-        // Nothing is to be seen of a server that is down: its start tells its end.
+        boolean isEndNear = memory.orphaned()
+                .filter(time -> time.compareTo(LONGEST_FOR_END) < 0)
+                .isPresent();
+        boolean isPromiseAwaited = state.lease().isEmpty() && memory.cut().isEmpty();
+        boolean isTarget =
+                state.switchover().filter(asked -> asked.to().equals(self)).isPresent();
+        // Nothing is to be seen of a server that is down: its start tells its end. Every operation ends with a look.
         boolean isUp =
                 server.filter(seen -> seen.process() != ServerProcess.DOWN).isPresent();
-        return isUp && (state.lease().isEmpty() || state.switchover().isPresent() || isAdmissionNear);
+        return isUp
+                && memory.operation().isEmpty()
+                && (isEndNear
+                        || isPromiseAwaited
+                        || isAdmissionNear
+                        || (isTarget && state.lease().isPresent()));
     }
 
     /** Clients wait for the standbys of a server that has just been promoted. */

@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
 final class Renewals {
     private static final Logger LOG = LoggerFactory.getLogger(Renewals.class);
     private static final Duration AFTER_FAILURE = Duration.ofMillis(200);
+    private static final Duration USUAL_ANSWER = Duration.ofMillis(200);
     /**
      * How long the lease lasts while the agent is restarted. The server goes on meanwhile; should its host be lost in this time, the others wait
      * for longer.
@@ -98,10 +99,14 @@ final class Renewals {
         sinceReleased.restart();
     }
 
-    /** It was not applied. One that was refused tells of a renewal before it that this node may not have applied yet. */
+    /**
+     * It was not applied. One that was refused tells of a renewal before it that this node may not have applied yet. The next release follows the
+     * next renewal, which is therefore due at once.
+     */
     void notReleased(ProposalOutcome outcome) {
         sinceReleased.stop();
         if (outcome instanceof ProposalOutcome.Rejected refused) {
+            sinceSent.stop();
             lastCountedAt = Math.max(lastCountedAt, refused.index());
         }
     }
@@ -112,10 +117,13 @@ final class Renewals {
 
     /**
      * The state counts every renewal that is known to be applied. The leader's answer may come before this node has applied it, and a
-     * release that counts one too few is refused.
+     * release that counts one too few is refused. So is one that follows a renewal which is still on its way.
      */
     boolean areCountedIn(AppliedState applied) {
-        return applied.index() >= lastCountedAt;
+        boolean isAnswerNear = lastAnswered != lastSent
+                && sinceSent.isRunning()
+                && sinceSent.elapsed().compareTo(USUAL_ANSWER) < 0;
+        return applied.index() >= lastCountedAt && !isAnswerNear;
     }
 
     /**

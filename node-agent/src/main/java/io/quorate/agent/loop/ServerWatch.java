@@ -1,6 +1,7 @@
 package io.quorate.agent.loop;
 
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.process.ServerProcesses;
 import java.io.UncheckedIOException;
@@ -14,14 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the server every so often, at once when asked, and within 40 ms when its postmaster has gone. Runs the
+ * Looks at the server every so often, at once when asked, and within 40 ms when the postmaster of a primary has gone. Runs the
  * thread {@code server-watch}; what it sees goes to the listener on that thread.
  */
 final class ServerWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
     private static final Duration DEATH_LOOK = Duration.ofMillis(40);
     private static final Duration CALM = Duration.ofMillis(500);
-    private static final Duration HURRIED = Duration.ofMillis(20);
+    private static final Duration HURRIED = Duration.ofMillis(10);
 
     private final PostgresServer server;
     private final ServerProcesses processes;
@@ -57,7 +58,11 @@ final class ServerWatch implements AutoCloseable {
 
     /** A change is awaited: look more often. */
     void hurry(boolean hurried) {
+        boolean isNew = hurried && !isHurried;
         isHurried = hurried;
+        if (isNew) {
+            look();
+        }
     }
 
     /** Looks now, and tells nobody yet. */
@@ -71,7 +76,7 @@ final class ServerWatch implements AutoCloseable {
             Taken look = take();
             try {
                 look.tell();
-                pause(look.seen().postmaster());
+                pause(look.seen());
             } catch (InterruptedException closed) {
                 Thread.currentThread().interrupt();
                 return;
@@ -79,10 +84,13 @@ final class ServerWatch implements AutoCloseable {
         }
     }
 
-    private void pause(Optional<Long> postmaster) throws InterruptedException {
+    /** Nobody waits for the news that a standby has died. */
+    private void pause(ServerObservation seen) throws InterruptedException {
+        Optional<Long> postmaster = seen.postmaster();
+        Duration calm = seen.process() == ServerProcess.IN_RECOVERY ? CALM : DEATH_LOOK;
         long since = System.nanoTime();
         while (!isClosed && !isOver(Duration.ofNanos(System.nanoTime() - since))) {
-            if (asked.tryAcquire((isHurried ? HURRIED : DEATH_LOOK).toMillis(), TimeUnit.MILLISECONDS)) {
+            if (asked.tryAcquire((isHurried ? HURRIED : calm).toMillis(), TimeUnit.MILLISECONDS)) {
                 asked.drainPermits();
                 return;
             }

@@ -229,6 +229,12 @@ final class SynchronousStandbys {
     private static Map<NodeId, Incarnation> withExpected(
             Map<NodeId, Incarnation> there, SyncSet configured, Set<NodeId> expected, HeardStandbys heard) {
         Map<NodeId, Incarnation> all = new TreeMap<>(there);
+        // Another set ends every walsender while clients wait. Who is not needed for now comes in later, like any
+        // newcomer.
+        if (there.keySet().stream().filter(configured.standbys()::contains).count()
+                >= heard.state().settings().acknowledgements()) {
+            all.keySet().retainAll(configured.standbys());
+        }
         configured.standbys().stream()
                 .filter(expected::contains)
                 .forEach(node -> heard.incarnation(node).ifPresent(life -> all.putIfAbsent(node, life)));

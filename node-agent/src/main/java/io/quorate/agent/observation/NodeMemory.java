@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param putOffHandOver why a switchover waits now, while clients write; empty when nothing is to be waited for
  * @param cut the position read in the present vacancy
  * @param silence for how long the server has not answered, or has not got a write onto its disk; zero when it does
+ * @param orphaned for how long processes have outlived their postmaster outside of an operation; empty when none has
  * @param starting for how long it has been on its way up outside of an operation; zero when it is not
  * @param isDataUnusable the server has ended at each of its last starts because of its data, for a while, and no clone was made for that lately
  * @param slotsAreDue the primary's slots have not been looked at for a while
@@ -38,6 +39,7 @@ public record NodeMemory(
         Optional<String> putOffHandOver,
         Optional<CutPosition> cut,
         Duration silence,
+        Optional<Duration> orphaned,
         Duration starting,
         Duration notStreaming,
         boolean isDataUnusable,

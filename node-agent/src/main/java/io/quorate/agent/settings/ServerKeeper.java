@@ -22,12 +22,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Looks after what the cluster relies on in this node's PostgreSQL, whoever changes it, on a thread of its own, {@code upkeep}: every 5 s,
- * and as soon as this node is primary, because the standbys come to it then.
+ * and soon after this node has become primary, because the standbys come to it then.
  */
 public final class ServerKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerKeeper.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration LIMIT = Duration.ofSeconds(5);
+
+    /** As a rule clients are in by then. Where standbys cannot come without a repair, they are waited for much longer. */
+    private static final Duration AFTER_PROMOTION = Duration.ofMillis(300);
 
     private final NodeId self;
     private final ClusterLog log;
@@ -63,7 +66,8 @@ public final class ServerKeeper implements AutoCloseable {
         primaryIn = epoch;
         if (isNew && !epoch.equals(Epoch.NONE)) {
             try {
-                thread.execute(() -> look(server));
+                ScheduledFuture<?> unused =
+                        thread.schedule(() -> look(server), AFTER_PROMOTION.toMillis(), TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException closed) {
                 LOG.atDebug().log("the server is not looked after any more");
             }

@@ -50,6 +50,17 @@ class ReplicatedJournalTest {
     }
 
     @Test
+    void notes_give_way_while_nobody_holds_the_lease_but_not_for_ever() {
+        log.state(ClusterStates.expired()).answering(this::apply);
+        long begin = System.nanoTime();
+
+        journal.note(Note.of(ClusterStates.EPOCH, "first"));
+
+        awaitRecorded("first");
+        assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(Duration.ofMillis(900));
+    }
+
+    @Test
     void a_note_whose_outcome_got_lost_is_recorded_once() {
         AtomicInteger tries = new AtomicInteger();
         log.answering(command -> {

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** For how long people are told of what has failed. */
+/** For how long people are told of what has failed, and what the looks at a server add up to. */
 class LoopMemoryTest {
     private static final String FAILURE = "cloning failed: no free sender";
 
@@ -33,6 +33,28 @@ class LoopMemoryTest {
 
     private static ServerObservation seen(ServerProcess process) {
         return Observations.server(process, Replication.NONE, true);
+    }
+
+    @Test
+    void processes_are_orphans_from_the_look_that_misses_a_postmaster_which_was_there() {
+        ServerObservation without = Observations.server(ServerProcess.UNRESPONSIVE)
+                .withoutPostmaster()
+                .build();
+        memory.sawServer(seen(ServerProcess.DOWN), true);
+        memory.sawServer(without, true);
+        assertThat(memory.view().orphaned())
+                .as("a look that has not ended in time")
+                .isEmpty();
+
+        memory.sawServer(seen(ServerProcess.PRIMARY), true);
+        memory.sawServer(without, true);
+        pass(Duration.ofMillis(70));
+        memory.sawServer(without, true);
+        assertThat(memory.view().orphaned()).contains(Duration.ofMillis(70));
+
+        memory.operationStarted("starting", false);
+        memory.trackSilence(without);
+        assertThat(memory.view().orphaned()).isEmpty();
     }
 
     @Test

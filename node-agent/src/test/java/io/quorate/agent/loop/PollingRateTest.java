@@ -2,12 +2,17 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.Replication;
+import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Switchover;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,12 +23,13 @@ class PollingRateTest {
     private static final Duration MOMENT = Duration.ofMillis(1);
 
     private final AtomicLong nanos = new AtomicLong();
+    private final LoopMemory memory = new LoopMemory(nanos::get);
     private final PollingRate pollingRate = new PollingRate(ClusterStates.NODE_A, nanos::get);
 
     @Test
     void a_primary_that_serves_is_looked_at_in_calm() {
         assertThat(isDue(HEALTHY, ServerProcess.PRIMARY, true)).isFalse();
-        assertThat(pollingRate.isDue(HEALTHY, Optional.empty())).isFalse();
+        assertThat(pollingRate.isDue(HEALTHY, Optional.empty(), memory.view())).isFalse();
     }
 
     @Test
@@ -54,23 +60,48 @@ class PollingRateTest {
         PollingRate ofStandby = new PollingRate(ClusterStates.NODE_B, nanos::get);
 
         assertThat(ofStandby.isDue(
-                        HEALTHY, Optional.of(Observations.server(ServerProcess.IN_RECOVERY, Replication.NONE, false))))
+                        HEALTHY,
+                        Optional.of(Observations.server(ServerProcess.IN_RECOVERY, Replication.NONE, false)),
+                        memory.view()))
                 .isFalse();
     }
 
     @Test
-    void a_vacancy_and_a_switchover_are_worth_many_looks_unless_the_server_is_down() {
+    void a_vacancy_is_worth_many_looks_until_the_promise_is_given_unless_the_server_is_down() {
         ClusterState vacant = ClusterStates.expired();
-        ClusterState switching = ClusterStates.switchingOver(Switchover.Kind.SWITCHOVER);
 
         assertThat(isDue(vacant, ServerProcess.IN_RECOVERY, true)).isTrue();
-        assertThat(isDue(switching, ServerProcess.PRIMARY, true)).isTrue();
         assertThat(isDue(vacant, ServerProcess.DOWN, false)).isFalse();
-        assertThat(isDue(switching, ServerProcess.DOWN, false)).isFalse();
+        memory.cutAt(new CutPosition(
+                ClusterStates.EPOCH,
+                new WalPosition(new Timeline(1), new Lsn(1)),
+                ClusterStates.incarnation(ClusterStates.NODE_A)));
+        assertThat(isDue(vacant, ServerProcess.IN_RECOVERY, true)).isFalse();
+    }
+
+    @Test
+    void a_switchover_is_worth_many_looks_at_its_target_alone() {
+        ClusterState switching = ClusterStates.switchingOver(Switchover.Kind.SWITCHOVER);
+        PollingRate ofTarget =
+                new PollingRate(switching.switchover().orElseThrow().to(), nanos::get);
+        ServerObservation standby = Observations.server(ServerProcess.IN_RECOVERY, Replication.NONE, true);
+
+        assertThat(ofTarget.isDue(switching, Optional.of(standby), memory.view()))
+                .isTrue();
+        assertThat(isDue(switching, ServerProcess.PRIMARY, true)).isFalse();
+    }
+
+    @Test
+    void an_operation_needs_no_looks_beside_it() {
+        memory.operationStarted("cutting the receiver", false);
+
+        assertThat(isDue(ClusterStates.expired(), ServerProcess.IN_RECOVERY, true))
+                .isFalse();
     }
 
     private boolean isDue(ClusterState state, ServerProcess process, boolean admitsClients) {
-        return pollingRate.isDue(state, Optional.of(Observations.server(process, Replication.NONE, admitsClients)));
+        return pollingRate.isDue(
+                state, Optional.of(Observations.server(process, Replication.NONE, admitsClients)), memory.view());
     }
 
     private void pass(Duration time) {

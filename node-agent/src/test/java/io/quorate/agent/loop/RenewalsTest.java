@@ -14,6 +14,7 @@ import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.LeaseArithmetic;
@@ -50,6 +51,31 @@ class RenewalsTest {
             margin,
             Runnable::run,
             () -> boot.now().toNanos());
+
+    @Test
+    void a_release_waits_for_the_answer_to_a_renewal_on_its_way_but_not_for_long() {
+        AppliedState applied = new AppliedState(1, ClusterStates.healthy());
+        renewals.send(LEASE, SETTINGS, Optional.empty());
+        assertThat(renewals.areCountedIn(applied)).isFalse();
+
+        boot.advance(Duration.ofMillis(200));
+        assertThat(renewals.areCountedIn(applied)).isTrue();
+
+        renewals.send(LEASE, SETTINGS, Optional.empty());
+        sent.get(1).complete(new ProposalOutcome.Applied(1));
+        assertThat(renewals.areCountedIn(applied)).isTrue();
+    }
+
+    @Test
+    void after_a_release_that_a_renewal_has_overtaken_the_next_renewal_is_due_at_once() {
+        renewals.send(LEASE, SETTINGS, Optional.empty());
+        sent.get(0).complete(new ProposalOutcome.Applied(1));
+        renewals.releasing();
+
+        renewals.notReleased(new ProposalOutcome.Rejected(2, RENEWED));
+
+        assertThat(renewals.view(SETTINGS)).isEqualTo(RenewalView.DUE);
+    }
 
     @Test
     void the_first_renewal_of_a_resume_is_bound_by_its_own_deadline_before_its_answer() {
@@ -174,8 +200,6 @@ class RenewalsTest {
     void a_state_from_before_a_renewal_that_is_known_to_be_applied_does_not_count_it() {
         clock.startEpoch(LEASE.epoch());
         renewals.send(LEASE, SETTINGS, Optional.empty());
-        assertThat(renewals.areCountedIn(appliedUpTo(11))).as("no answer yet").isTrue();
-
         sent.get(0).complete(new ProposalOutcome.Applied(12));
 
         assertThat(renewals.areCountedIn(appliedUpTo(11))).isFalse();

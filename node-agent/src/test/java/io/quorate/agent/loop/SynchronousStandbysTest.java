@@ -118,6 +118,21 @@ class SynchronousStandbysTest {
     }
 
     @Test
+    void a_standby_that_comes_unexpectedly_soon_does_not_hold_the_establishment_up() {
+        ClusterState promoted = alone().change().sync(Optional.empty()).build();
+        SyncSet expected = new SyncSet(Set.of(ClusterStates.NODE_B), 1);
+        Map<NodeId, SeenStatus> both =
+                heard(Observations.standby(ClusterStates.NODE_B), Observations.standby(ClusterStates.NODE_C));
+        coordinator.promoted(expected, both);
+
+        SyncWork work = work(promoted, confirmed(expected, Observations.POSITION.lsn()), false, both);
+
+        assertThat(work.step())
+                .isEqualTo(new SyncStep.Establish(
+                        Map.of(ClusterStates.NODE_B, ClusterStates.incarnation(ClusterStates.NODE_B)), 1));
+    }
+
+    @Test
     void a_restart_in_place_settles_what_was_proposed_before_it() {
         coordinator.promoted(SyncSet.BLOCKED, Map.of());
 

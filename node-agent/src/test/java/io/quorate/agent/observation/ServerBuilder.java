@@ -17,6 +17,7 @@ public final class ServerBuilder {
     private ReceiverState receiver = ReceiverState.CUT;
     private boolean admitsClients;
     private boolean writesHang;
+    private boolean hasPostmaster = true;
 
     ServerBuilder(ServerProcess process) {
         this.process = process;
@@ -57,11 +58,16 @@ public final class ServerBuilder {
         return this;
     }
 
+    public ServerBuilder withoutPostmaster() {
+        hasPostmaster = false;
+        return this;
+    }
+
     public ServerObservation build() {
         return new ServerObservation(
                 DataDirectory.PRESENT,
                 process,
-                process == ServerProcess.DOWN ? Optional.empty() : Optional.of(PID),
+                process == ServerProcess.DOWN || !hasPostmaster ? Optional.empty() : Optional.of(PID),
                 systemIdentifier,
                 incarnation,
                 Optional.of(position),

@@ -14,6 +14,10 @@ import java.util.Optional;
 
 /** What can be said of the data directory from its files alone. */
 public final class DataDirectoryLook {
+    private static final int STATE_OFFSET = 16;
+    private static final int SHUTTING_DOWN = 3;
+    private static final int IN_PRODUCTION = 6;
+
     private DataDirectoryLook() {}
 
     /** Content that is no whole data directory is nobody's to start or to overwrite, so it counts as unfinished. */
@@ -66,6 +70,18 @@ public final class DataDirectoryLook {
         } catch (IOException | NumberFormatException notKnown) {
             return Optional.empty();
         }
+    }
+
+    /**
+     * False only where the state in pg_control is surely none of a clean shutdown: that saves running pg_controldata, which has the last word. The
+     * state follows the system identifier and two versions, in every release (pg_control.h, DBState).
+     */
+    public static boolean mayBeShutDown(byte[] control) {
+        if (control.length < STATE_OFFSET + Integer.BYTES) {
+            return true;
+        }
+        int state = ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getInt(STATE_OFFSET);
+        return state < SHUTTING_DOWN || state > IN_PRODUCTION;
     }
 
     /** The first eight bytes of pg_control, in every version, in the machine's byte order. Unsigned. */

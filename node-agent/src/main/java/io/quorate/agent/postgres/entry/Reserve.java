@@ -10,8 +10,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One session that stays open, for when no new one can begin: a server goes on with those that it has let in. One borrower at a time; whoever
- * closes it gives it back. Thread-safe.
+ * One session that stays open: for when no new one can begin, since a server goes on with those that it has let in, and for who has no time to
+ * wait for one. One borrower at a time; whoever closes it gives it back. Thread-safe.
  */
 final class Reserve {
     /** Another borrower may be about to give it back. */
@@ -36,7 +36,15 @@ final class Reserve {
      * @throws SQLException when it does not answer: then the server is silent, whatever it says at the door
      */
     Optional<ServerSession> borrow(Deadline deadline) throws SQLException {
-        Optional<ServerSession> kept = take(deadline);
+        return borrow(take(deadline), deadline);
+    }
+
+    /** The same without a wait for another borrower. */
+    Optional<ServerSession> borrowIfIdle(Deadline deadline) throws SQLException {
+        return borrow(Optional.ofNullable(idle.poll()), deadline);
+    }
+
+    private Optional<ServerSession> borrow(Optional<ServerSession> kept, Deadline deadline) throws SQLException {
         if (kept.isEmpty()) {
             return kept;
         }
@@ -44,7 +52,7 @@ final class Reserve {
             kept.get().setLimit(deadline, takesStatements);
             return Optional.of(lend(kept.get()));
         } catch (SQLException e) {
-            kept.get().close();
+            lose(kept.get());
             if (ServerSession.isTimeout(e)) {
                 throw e;
             }
@@ -76,10 +84,15 @@ final class Reserve {
     private void takeBack(ServerSession own) {
         isLent = false;
         if (own.isGone()) {
-            own.close();
+            lose(own);
         } else {
             put(own);
         }
+    }
+
+    private void lose(ServerSession session) {
+        end = Deadline.in(Duration.ZERO);
+        session.close();
     }
 
     private void put(ServerSession session) {

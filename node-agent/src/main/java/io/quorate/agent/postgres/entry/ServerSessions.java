@@ -8,8 +8,10 @@ import io.quorate.agent.postgres.access.Problems;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.StandbyName;
+import io.quorate.agent.postgres.access.StandbyPosition;
 import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.WalPosition;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
@@ -74,6 +76,15 @@ public final class ServerSessions {
         }
     }
 
+    /**
+     * For operations that clients wait for: the one that is kept, if nobody has it. A new session costs a process, and its first statements fill
+     * its caches. That this one answers says nothing of the postmaster. The caller leaves no setting behind in it.
+     */
+    public ServerSession openQuickly(Deadline deadline) throws SQLException {
+        Optional<ServerSession> kept = reserve.borrowIfIdle(deadline);
+        return kept.isPresent() ? kept.get() : open(deadline);
+    }
+
     /** One that the postmaster has made after this call. */
     public ServerSession openNew(Deadline deadline) throws SQLException {
         return entrance.enter(way -> connect(way, deadline));
@@ -90,17 +101,36 @@ public final class ServerSessions {
         return clientsEntrance.enter(way -> socket.connect(way, SessionOptions.limit(deadline), deadline));
     }
 
-    /** Makes sure that there is a session for when no new one can begin. Cheap when there is. The one before stays until the next is open. */
-    public void keepReserve(Deadline deadline) throws SQLException {
+    /**
+     * Makes sure that there is a session for when no new one can begin, and for {@link #openQuickly}. Cheap when there is. The one before stays
+     * until the next is open.
+     *
+     * @param rehearsal asks in a new one what operations will ask
+     */
+    public void keepReserve(Deadline deadline, Rehearsal rehearsal) throws SQLException {
         if (!reserve.isDue()) {
             return;
         }
         ServerSession fresh = openNew(deadline);
-        if (fresh.mayBeKept()) {
-            reserve.replace(fresh);
-        } else {
+        if (!fresh.mayBeKept()) {
             fresh.close();
+            return;
         }
+        try {
+            rehearsal.run(fresh);
+        } finally {
+            if (fresh.isGone()) {
+                fresh.close();
+            } else {
+                reserve.replace(fresh);
+            }
+        }
+    }
+
+    /** Statements that change nothing. */
+    @FunctionalInterface
+    public interface Rehearsal {
+        void run(ServerSession session) throws SQLException;
     }
 
     /** Whether a client would get in, as far as the postmaster is concerned: see {@link ClientProbe}. */
@@ -130,6 +160,23 @@ public final class ServerSessions {
         } catch (RefusedByServer refusal) {
             problems.report(REPLICATION_TOPIC, List.of(EntryProblem.isShutOutOfReplication(refusal)));
             throw refusal;
+        }
+    }
+
+    /** Where the WAL of this standby ends. The kept session may be one of a server that has been restarted since. */
+    public WalPosition endOfStandby(Deadline deadline) throws SQLException {
+        Optional<ServerSession> kept = replicationReserve.borrowIfIdle(deadline);
+        if (kept.isPresent()) {
+            try (ServerSession session = kept.get()) {
+                return StandbyPosition.of(session);
+            } catch (SQLException e) {
+                if (ServerSession.isTimeout(e)) {
+                    throw e;
+                }
+            }
+        }
+        try (ServerSession session = openReplication(deadline)) {
+            return StandbyPosition.of(session);
         }
     }
 

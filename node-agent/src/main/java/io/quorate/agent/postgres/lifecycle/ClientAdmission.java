@@ -20,7 +20,7 @@ public final class ClientAdmission {
     /** Since the last one has left: PostgreSQL ends a session within moments, or cannot interrupt what it is doing. */
     static final Duration LONGEST_GOODBYE = Duration.ofSeconds(2);
 
-    private static final Duration POLL = Duration.ofMillis(20);
+    private static final Duration POLL = Duration.ofMillis(5);
 
     /**
      * Every session but the other nodes' and the agents' own, which are known by the role and by the name that they connect with; over
@@ -42,10 +42,10 @@ public final class ClientAdmission {
 
     public void admit(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        boolean isRaised = new ForeignSettings(on).raise(session);
-        if (write(SessionLook.of(session)) || isRaised) {
-            on.live().reload(session, deadline);
-        }
+        new ForeignSettings(on).raise(session);
+        on.userFiles().makeMissing();
+        on.live().writeAdmission(true);
+        on.live().reload(session, deadline);
         requireReadable(session, deadline);
     }
 
@@ -74,9 +74,9 @@ public final class ClientAdmission {
      */
     List<String> refuse(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        if (on.live().writeAdmission(false) || SessionLook.of(session).admitsClients()) {
-            on.live().reload(session, deadline);
-        }
+        // Always: a session may have read the files later than the postmaster.
+        on.live().writeAdmission(false);
+        on.live().reload(session, deadline);
         List<String> logins = new LoginsInProgress(on).awaitOrEnd(session, deadline);
         return logins.isEmpty() ? end(session, deadline) : logins;
     }

@@ -1,9 +1,11 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.access.ControlData;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.FileTime;
@@ -21,6 +23,18 @@ public final class ControlFileWatch {
 
     public ControlFileWatch(ServerContext on) {
         this.on = on;
+    }
+
+    /** Of a server that was shut down as a primary. One that has crashed costs no program: others wait to hear of it. */
+    public Optional<WalPosition> endOfWal(Deadline deadline) throws InterruptedException {
+        try {
+            if (!DataDirectoryLook.mayBeShutDown(Files.readAllBytes(on.files().control()))) {
+                return Optional.empty();
+            }
+        } catch (IOException unreadable) {
+            return Optional.empty();
+        }
+        return read(deadline).filter(ControlData::isShutDownAsPrimary).map(ControlData::checkpoint);
     }
 
     /** Asks pg_controldata only when the control file has changed; empty when it cannot be read. */

@@ -35,7 +35,7 @@ final class PromotableStandby {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<String> staying;
         Optional<Lsn> replayed;
-        try (ServerSession session = on.sessions().open(deadline)) {
+        try (ServerSession session = on.sessions().openQuickly(deadline)) {
             replayed = promotable(session).replayLsn();
             staying = new ClientAdmission(on).refuse(session, deadline);
             if (staying.isEmpty()) {
@@ -44,7 +44,7 @@ final class PromotableStandby {
         }
         if (!staying.isEmpty()) {
             WalPosition unused = new FreshStandby(on).make(staying, replayed);
-            try (ServerSession session = on.sessions().open(deadline)) {
+            try (ServerSession session = on.sessions().openQuickly(deadline)) {
                 awaitReplay(session, isLeaseSafe);
             }
         }

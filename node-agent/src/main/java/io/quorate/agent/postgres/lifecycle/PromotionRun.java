@@ -22,6 +22,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +31,10 @@ import org.slf4j.LoggerFactory;
 public final class PromotionRun {
     private static final Logger LOG = LoggerFactory.getLogger(PromotionRun.class);
     private static final Duration CHECKPOINT_LIMIT = Duration.ofMinutes(10);
+
+    /** Standbys attach and clients are let in meanwhile: both wait for the same disk. */
+    private static final Duration BEFORE_CHECKPOINT = Duration.ofMillis(400);
+
     private static final int LOG_OF_PROMOTION = 64 << 10;
 
     private final ServerContext on;
@@ -72,7 +77,7 @@ public final class PromotionRun {
     private void promote(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         passage.requireGuarded();
-        try (ServerSession session = on.sessions().open(deadline)) {
+        try (ServerSession session = on.sessions().openQuickly(deadline)) {
             SessionLook look = PromotableStandby.promotable(session);
             boolean isPromoted = false;
             try {
@@ -99,9 +104,11 @@ public final class PromotionRun {
             return session.isTrue("SELECT pg_is_in_recovery()");
         }
 
+        /** Only one that sleeps: every process reads the configuration for it. */
         @Override
         public void nudge() throws SQLException {
-            session.execute("SELECT pg_reload_conf()");
+            session.execute("SELECT pg_reload_conf() FROM pg_stat_activity"
+                    + " WHERE backend_type = 'startup' AND wait_event LIKE 'Recovery%'");
         }
 
         /** Empty when it has left recovery since. */
@@ -173,6 +180,7 @@ public final class PromotionRun {
     }
 
     private void checkpoint() {
+        LockSupport.parkNanos(BEFORE_CHECKPOINT.toNanos());
         try (ServerSession session = on.sessions().open(Deadline.in(CHECKPOINT_LIMIT))) {
             session.execute("CHECKPOINT");
         } catch (SQLException e) {

@@ -3,7 +3,6 @@ package io.quorate.agent.postgres.lifecycle;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.StandbyPosition;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
@@ -41,7 +40,7 @@ public final class ReceiverCut {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<String> staying;
         Lsn end;
-        try (ServerSession session = on.sessions().open(deadline)) {
+        try (ServerSession session = on.sessions().openQuickly(deadline)) {
             UpstreamSwitch.requireStandby(session);
             // The promise first: whatever is cut short after it, nothing older is received again.
             on.live().promise().raise(promised);
@@ -146,8 +145,6 @@ public final class ReceiverCut {
     }
 
     private WalPosition position() throws SQLException {
-        try (ServerSession session = on.sessions().openReplication(Deadline.in(ONE_ANSWER))) {
-            return StandbyPosition.of(session);
-        }
+        return on.sessions().endOfStandby(Deadline.in(ONE_ANSWER));
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.access.ControlData;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -10,6 +11,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +26,7 @@ public final class ServerStop {
 
     private final ServerContext on;
     private byte[] lastControl = {};
-    private boolean isClean;
+    private Optional<ControlData> shutDownData = Optional.empty();
 
     public ServerStop(ServerContext on) {
         this.on = on;
@@ -80,17 +82,30 @@ public final class ServerStop {
         byte[] control = Files.readAllBytes(on.files().control());
         if (!Arrays.equals(control, lastControl)) {
             lastControl = control;
-            isClean = on.programs().controlData(on.files().data(), deadline).isCleanlyShutDown();
+            shutDownData = Optional.empty();
+            if (DataDirectoryLook.mayBeShutDown(control)) {
+                shutDownData = Optional.of(on.programs().controlData(on.files().data(), deadline))
+                        .filter(ControlData::isCleanlyShutDown);
+            }
         }
-        return isClean && StartPhase.isStopping(on.files());
+        return shutDownData.isPresent() && StartPhase.isStopping(on.files());
+    }
+
+    /** What was read during the stop holds as long as the file is the same. */
+    private ControlData control(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        boolean isKnown = shutDownData.isPresent()
+                && Arrays.equals(Files.readAllBytes(on.files().control()), lastControl);
+        return isKnown
+                ? shutDownData.get()
+                : on.programs().controlData(on.files().data(), deadline);
     }
 
     /**
      * Where the WAL of a server that has been shut down ends: of a primary the start of the shutdown record, so that a standby
      * whose WAL ends there lacks nothing but this record, and one that has received it ends behind it.
      */
-    public WalPosition endOfWal(Deadline deadline) throws OperationFailed, InterruptedException {
-        ControlData control = on.programs().controlData(on.files().data(), deadline);
+    public WalPosition endOfWal(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        ControlData control = control(deadline);
         if (control.isShutDownAsPrimary()) {
             return control.checkpoint();
         }

@@ -4,7 +4,6 @@ import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.StandbyPosition;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
@@ -39,7 +38,7 @@ public final class UpstreamSwitch {
 
     private void followSeen(Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        try (ServerSession session = on.sessions().open(deadline)) {
+        try (ServerSession session = on.sessions().openQuickly(deadline)) {
             SessionLook look = requireStandby(session);
             if (isPointedAt(look, upstream)) {
                 // A promise is told after the upstream was removed, and none is written against it: what was told
@@ -86,8 +85,6 @@ public final class UpstreamSwitch {
     }
 
     private WalPosition position(Deadline deadline) throws SQLException {
-        try (ServerSession session = on.sessions().openReplication(deadline.atMost(ONE_ANSWER))) {
-            return StandbyPosition.of(session);
-        }
+        return on.sessions().endOfStandby(deadline.atMost(ONE_ANSWER));
     }
 }

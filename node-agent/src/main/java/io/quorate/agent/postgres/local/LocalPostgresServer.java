@@ -196,7 +196,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<Lsn> applySync(Epoch epoch, SyncSet set, Duration deadline) {
         return attempt("apply " + set, deadline, limit -> {
-            try (ServerSession session = on.sessions().open(limit)) {
+            try (ServerSession session = on.sessions().openQuickly(limit)) {
                 return waits.apply(session, epoch, set, limit);
             }
         });
@@ -340,7 +340,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     private ActionResult<Void> inSession(String operation, Duration deadline, SessionStep step) {
         return attemptVoid(operation, deadline, limit -> {
-            try (ServerSession session = on.sessions().open(limit)) {
+            try (ServerSession session = on.sessions().openQuickly(limit)) {
                 step.run(session, limit);
             }
         });

@@ -4,7 +4,6 @@ import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.ReceiverState;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
@@ -77,7 +76,7 @@ final class ServerLook {
                 return facts.with(ServerProcess.FOREIGN, Optional.empty(), Optional.empty(), ReceiverState.CUT);
             }
             Optional<WalPosition> position =
-                    facts.dataDirectory() == DataDirectory.PRESENT ? endOfWal(deadline) : Optional.empty();
+                    facts.dataDirectory() == DataDirectory.PRESENT ? control.endOfWal(deadline) : Optional.empty();
             return facts.with(ServerProcess.DOWN, Optional.empty(), position, ReceiverState.CUT);
         }
         if (postmaster.isEmpty()) {
@@ -127,11 +126,6 @@ final class ServerLook {
                                 : List.of("PostgreSQL runs, and does not say how it is: "
                                         + refusal.get().getMessage() + "; the server's log says more"));
         return !silent.equals(Optional.of(postmaster));
-    }
-
-    /** Only after it was shut down as a primary. */
-    private Optional<WalPosition> endOfWal(Deadline deadline) throws InterruptedException {
-        return control.read(deadline).filter(ControlData::isShutDownAsPrimary).map(ControlData::checkpoint);
     }
 
     /**

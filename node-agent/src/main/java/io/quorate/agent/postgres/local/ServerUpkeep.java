@@ -5,8 +5,11 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.archive.LateArchiving;
 import io.quorate.agent.postgres.config.ForeignSettings;
+import io.quorate.agent.postgres.config.HbaMistake;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.agent.postgres.upkeep.ClientRoom;
 import io.quorate.agent.postgres.upkeep.ClusterRoles;
 import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
@@ -93,10 +96,16 @@ public final class ServerUpkeep {
 
     private void keepReserve(Deadline deadline) {
         try {
-            on.sessions().keepReserve(deadline);
+            on.sessions().keepReserve(deadline, ServerUpkeep::rehearse);
         } catch (SQLException e) {
             LOG.atDebug().setCause(e).log("the session in reserve stays as it is");
         }
+    }
+
+    private static void rehearse(ServerSession session) throws SQLException {
+        SessionLook unused = SessionLook.of(session);
+        HbaMistake.all(session);
+        StandbySlots.rehearse(session);
     }
 
     private List<String> look(ServerSession session, boolean isPromoted, Deadline deadline)

@@ -52,6 +52,11 @@ public final class StandbySlots {
         }
     }
 
+    /** Changes nothing: afterwards the session has in its caches what the other methods need. */
+    public static void rehearse(ServerSession session) throws SQLException {
+        session.rows(QUERY);
+    }
+
     /** On a standby: the slots of its time as primary would keep WAL for nobody. */
     public static void dropIdle(ServerSession session) throws SQLException {
         for (String slot : present(session).keySet()) {

@@ -1,0 +1,68 @@
+package io.quorate.agent.postgres.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.observation.ServerProcess;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Operations that clients wait for use the sessions that are open already. */
+class KeptSessionsIT {
+    private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+    private static final String LOGIN = "connection authorized";
+
+    private TestServers servers;
+    private TestServer a;
+    private TestServer b;
+
+    @BeforeEach
+    void create() throws IOException, InterruptedException {
+        servers = TestServers.create(2);
+        a = servers.node(0);
+        b = servers.node(1);
+        servers.makePrimary(a);
+        servers.makeStandby(b, a);
+        b.execute("ALTER SYSTEM SET log_connections = on");
+        b.execute("SELECT pg_reload_conf()");
+        List<String> unused = b.server().upkeep().look(false, LIMIT);
+        assertThat(b.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        servers.close();
+    }
+
+    @Test
+    void a_promise_needs_no_new_session_and_the_same_ones_serve_after_the_promotion() throws Exception {
+        a.execute("CREATE TABLE kept (id int)");
+        WalPosition end = a.done(a.server().stopFast(LIMIT));
+        long before = logins();
+
+        WalPosition cut = b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
+
+        assertThat(logins()).isPositive().isEqualTo(before);
+        assertThat(cut.lsn()).isGreaterThan(end.lsn());
+        assertThat(servers.promote(b, 5).forkLsn()).isEqualTo(cut.lsn());
+        assertThat(b.queryAsApplication("SELECT pg_is_in_recovery()")).containsExactly("f");
+    }
+
+    @Test
+    void sessions_of_a_server_that_was_restarted_since_are_replaced_unnoticed() {
+        WalPosition end = a.done(a.server().stopFast(LIMIT));
+        assertThat(b.server().endAtOnce(LIMIT)).isTrue();
+        b.done(b.server().startFenced(LIMIT));
+
+        assertThat(b.done(b.server().cutReceiver(new Epoch(2), LIMIT)).lsn()).isGreaterThan(end.lsn());
+    }
+
+    private long logins() {
+        return b.log().lines().filter(line -> line.contains(LOGIN)).count();
+    }
+}
