@@ -22,6 +22,7 @@ final class InsertLoad implements AutoCloseable {
 
     private final String url;
     private final String table;
+    private final Duration betweenAttempts;
     private final Acknowledgements acknowledgements = new Acknowledgements();
     private final AtomicInteger sessions = new AtomicInteger();
     private final Thread thread = new Thread(this::insertUntilClosed, "insert-load");
@@ -32,8 +33,9 @@ final class InsertLoad implements AutoCloseable {
     private long lastId;
     private volatile String lastFailure = "none";
 
-    private InsertLoad(String url, String table) {
+    private InsertLoad(String url, String table, Duration betweenAttempts) {
         this.url = url;
+        this.betweenAttempts = betweenAttempts;
         this.table = table;
     }
 
@@ -44,7 +46,12 @@ final class InsertLoad implements AutoCloseable {
 
     /** @param table that no other client uses */
     static InsertLoad start(String url, String table) throws SQLException {
-        InsertLoad load = new InsertLoad(url, table);
+        return start(url, table, ServerProbe.BETWEEN_ATTEMPTS);
+    }
+
+    /** @param betweenAttempts to connect */
+    static InsertLoad start(String url, String table, Duration betweenAttempts) throws SQLException {
+        InsertLoad load = new InsertLoad(url, table, betweenAttempts);
         try (Connection connection = DriverManager.getConnection(url);
                 Statement statement = connection.createStatement()) {
             statement.execute("DROP TABLE IF EXISTS " + load.table);
@@ -107,7 +114,7 @@ final class InsertLoad implements AutoCloseable {
             closeQuietly(connection);
             connection = null;
             lastFailure = String.valueOf(e.getMessage());
-            LockSupport.parkNanos(ServerProbe.BETWEEN_ATTEMPTS.toNanos());
+            LockSupport.parkNanos(betweenAttempts.toNanos());
         }
     }
 

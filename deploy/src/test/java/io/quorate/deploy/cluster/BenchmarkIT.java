@@ -1,0 +1,206 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/** What {@code deploy/local/bench} runs. It sets no bound on any figure; it fails when an acknowledged row is missing. */
+@Tag("slow")
+@EnabledIfSystemProperty(named = "benchmark.output", matches = ".+")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.MethodName.class)
+class BenchmarkIT {
+    private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 10);
+    private static final List<String> PARTS = listed("benchmark.parts", "postmaster,switchover,host,cut,idle,commands");
+    private static final Map<String, String> SETTINGS = Map.of();
+
+    /** What the last fault has caused is over by then. Rounds differ by a fraction of a renewal's interval. */
+    private static final Duration SETTLE = Duration.ofSeconds(3);
+
+    private static final Duration SHIFT = Duration.ofMillis(137);
+    private static final Duration BETWEEN_ATTEMPTS = Duration.ofMillis(30);
+    private static final Duration CUT = Duration.ofSeconds(29);
+    private static final Duration BEFORE_IDLE = Duration.ofSeconds(15);
+    private static final Duration IDLE = Duration.ofSeconds(20);
+
+    /** The client shares the processors with all nodes, and would take them for its handshakes while it looks for the primary. */
+    private static final String NO_TLS = "&sslmode=disable";
+
+    private final BenchmarkReport report = new BenchmarkReport();
+
+    @BeforeAll
+    void note_the_conditions() throws IOException {
+        report.condition("processors", Integer.toString(Runtime.getRuntime().availableProcessors()));
+        report.condition(
+                "load before", Files.readString(Path.of("/proc/loadavg")).split(" ", 2)[0]);
+        report.condition("Java", System.getProperty("java.version"));
+        report.condition("PostgreSQL", LocalCluster.postgresPrograms().toString());
+    }
+
+    @AfterAll
+    void write_the_report() throws IOException {
+        Path output = Files.createDirectories(Path.of(System.getProperty("benchmark.output")));
+        Files.writeString(output.resolve("benchmark.md"), report.table());
+        Files.writeString(output.resolve("benchmark.json"), report.json());
+    }
+
+    @Test
+    void clusters_on_this_machine_lose_no_row() throws IOException, SQLException {
+        assumeTrue(!PARTS.equals(List.of("cut")));
+        for (String nodes : listed("benchmark.nodes", "3")) {
+            try (LocalCluster cluster = LocalCluster.up(Integer.parseInt(nodes), SETTINGS)) {
+                measure(cluster, nodes + " nodes, ");
+            }
+        }
+    }
+
+    @Test
+    void cut_networks_lose_no_row() throws IOException, SQLException {
+        assumeTrue(PARTS.contains("cut"));
+        Optional<String> obstacle = NodeNetwork.obstacle();
+        obstacle.ifPresent(why -> report.condition("no network was cut", why));
+        assumeTrue(obstacle.isEmpty());
+        try (NetworkedCluster cluster = NetworkedCluster.up()) {
+            for (int round = 0; round < ROUNDS; round++) {
+                cut(cluster, round);
+            }
+        }
+    }
+
+    private void measure(LocalCluster cluster, String size) throws IOException, SQLException {
+        if (PARTS.contains("idle")) {
+            idle(cluster, size);
+        }
+        for (int round = 0; round < ROUNDS && PARTS.contains("commands"); round++) {
+            report.add(size + "clusterctl status", timed(() -> cluster.succeed("clusterctl", "status")));
+            report.add(size + "psql", timed(() -> cluster.succeed("psql", "-c", "SELECT 1")));
+        }
+        for (int round = 0; round < ROUNDS && PARTS.contains("postmaster"); round++) {
+            pause(cluster, size + "postmaster killed", round, cluster::killPostmaster);
+        }
+        for (int round = 0; round < ROUNDS && PARTS.contains("switchover"); round++) {
+            pause(cluster, size + "switchover", round, primary -> cluster.succeed("clusterctl", "switchover", "--yes"));
+        }
+        for (int round = 0; round < ROUNDS && PARTS.contains("host"); round++) {
+            pause(cluster, size + "host lost", round, primary -> cluster.crash(primary, "host"));
+        }
+    }
+
+    private void idle(LocalCluster cluster, String size) throws IOException {
+        rest(BEFORE_IDLE);
+        Map<IdleCost, Duration> before = new HashMap<>();
+        for (String node : cluster.names()) {
+            IdleCost cost = IdleCost.of(cluster, node);
+            before.put(cost, cost.processorTime());
+        }
+        Duration time = timed(() -> rest(IDLE));
+        for (Map.Entry<IdleCost, Duration> node : before.entrySet()) {
+            Duration used = node.getKey().processorTime().minus(node.getValue());
+            report.add(
+                    size + "idle agent with its guards", "% of a processor", 100.0 * used.toNanos() / time.toNanos());
+            report.add(size + "idle agent, resident", "MiB", node.getKey().mebibytes("VmRSS"));
+            report.add(
+                    size + "idle agent, resident without files",
+                    "MiB",
+                    node.getKey().mebibytes("RssAnon"));
+        }
+    }
+
+    /** Nobody asks the cluster anything during the pause. */
+    private void pause(LocalCluster cluster, String figure, int round, Consumer<String> fault) throws SQLException {
+        Incident incident = Incident.in(cluster, new FigureTable());
+        try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl() + NO_TLS, "benchmark", BETWEEN_ATTEMPTS)) {
+            rest(SETTLE.plus(SHIFT.multipliedBy(round % 7)));
+            FailoverSteps steps = new FailoverSteps(cluster);
+            fault.accept(incident.primary());
+            List<Answer> around = awaitNextEpoch(load, incident.before().epoch(), cluster::describe);
+            report.add(
+                    figure, Duration.ofNanos(around.get(1).at() - around.get(0).at()));
+            steps.between(around.get(0), around.get(1)).forEach((step, took) -> report.add(figure + ": " + step, took));
+            cluster.run("start", incident.primary());
+            Figure unused = incident.report(figure, load, Duration.ZERO);
+        }
+    }
+
+    private void cut(NetworkedCluster cluster, int round) throws SQLException {
+        ClusterStatus before = cluster.awaitWhole();
+        String primary = before.primary().orElseThrow();
+        // The client cannot know that its server has gone before it has waited for it.
+        String url = cluster.jdbcUrl().replace("socketTimeout=3", "socketTimeout=1") + NO_TLS;
+        try (InsertLoad load = InsertLoad.start(url, "benchmark", BETWEEN_ATTEMPTS)) {
+            rest(SETTLE.plus(SHIFT.multipliedBy(round % 7)));
+            cluster.network.cut(primary);
+            rest(CUT);
+            List<Answer> around = awaitNextEpoch(load, before.epoch(), cluster::describe);
+            report.add(
+                    "3 nodes, primary cut off",
+                    Duration.ofNanos(around.get(1).at() - around.get(0).at()));
+            cluster.network.heal();
+            report.add(
+                    "3 nodes, streams again after a cut of " + CUT.toSeconds() + " s",
+                    timed(() ->
+                            cluster.await(primary + " streams", Incident.STREAMS, now -> now.isStreaming(primary))));
+            Set<Long> acknowledged = load.acknowledgements().ids();
+            try (ServerProbe probe =
+                    cluster.probe(cluster.awaitWhole().primary().orElseThrow())) {
+                acknowledged = new TreeSet<>(acknowledged);
+                acknowledged.removeAll(probe.ids(load.table()));
+            }
+            assertThat(acknowledged).as("acknowledged and lost").isEmpty();
+        }
+    }
+
+    /** The last answer of this epoch, and the first one after it. */
+    private static List<Answer> awaitNextEpoch(InsertLoad load, long epoch, Supplier<String> describe) {
+        Acknowledgements told = load.acknowledgements();
+        Waiting.until(
+                "a row after epoch " + epoch,
+                Incident.WRITABLE,
+                () -> told.all().stream().anyMatch(answer -> answer.epoch() > epoch),
+                describe);
+        List<Answer> all = told.all();
+        int first =
+                (int) all.stream().takeWhile(answer -> answer.epoch() <= epoch).count();
+        return all.subList(first - 1, first + 1);
+    }
+
+    private static Duration timed(Runnable work) {
+        long start = System.nanoTime();
+        work.run();
+        return Duration.ofNanos(System.nanoTime() - start);
+    }
+
+    /** The time itself is part of what is measured. */
+    private static void rest(Duration time) {
+        long end = System.nanoTime() + time.toNanos();
+        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
+    }
+
+    private static List<String> listed(String property, String otherwise) {
+        return List.of(System.getProperty(property, otherwise).split(",", -1));
+    }
+}

@@ -1,0 +1,31 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BenchmarkReportTest {
+    private final BenchmarkReport report = new BenchmarkReport();
+
+    @Test
+    void a_figure_is_told_by_its_median_and_its_range_in_both_forms() throws IOException {
+        report.condition("processors", "2");
+        for (int millis : List.of(900, 300, 500, 400)) {
+            report.add("pause", Duration.ofMillis(millis));
+        }
+        report.add("idle", "%", 1.26);
+
+        assertThat(report.table())
+                .startsWith("processors: 2\n")
+                .endsWith("| pause | ms | 450 | 300 | 900 | 4 |\n| idle | % | 1.3 | 1.3 | 1.3 | 1 |\n");
+        JsonNode pause =
+                new ObjectMapper().readTree(report.json()).path("figures").path(0);
+        assertThat(pause.path("median").asDouble()).isEqualTo(450);
+        assertThat(pause.path("samples")).hasSize(4);
+    }
+}
