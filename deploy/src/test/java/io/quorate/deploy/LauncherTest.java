@@ -53,10 +53,9 @@ class LauncherTest {
                         .lines())
                 .containsExactly(
                         "-Xmx128m",
-                        "-Xms20m",
+                        "-Xms48m",
                         "-Xmn8m",
-                        "-XX:MinHeapFreeRatio=20",
-                        "-XX:MaxHeapFreeRatio=40",
+                        "-XX:MetaspaceSize=64m",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-XX:-UsePerfData",

@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.NodeMemory;
+import io.quorate.agent.observation.Orphans;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
@@ -34,7 +35,7 @@ final class LoopMemory {
     private static final Duration FAILURE_IS_TOLD = FAILED_CLONE_IS_TOLD;
 
     private final Stopwatch silence;
-    private final Stopwatch orphaned;
+    private final Orphans orphans;
     private final Stopwatch starting;
     private final Stopwatch notStreaming;
     private final Stopwatch sinceSlots;
@@ -55,7 +56,6 @@ final class LoopMemory {
     private String failure = "";
     private String cloneFailure = "";
     private Optional<Lsn> replayed = Optional.empty();
-    private boolean hadPostmaster;
     private boolean rewindTried;
     private boolean restartInPlace;
     private long failedSwitchover;
@@ -65,7 +65,7 @@ final class LoopMemory {
 
     LoopMemory(LongSupplier nanoTime) {
         silence = new Stopwatch(nanoTime);
-        orphaned = new Stopwatch(nanoTime);
+        orphans = new Orphans(nanoTime);
         starting = new Stopwatch(nanoTime);
         notStreaming = new Stopwatch(nanoTime);
         sinceSlots = new Stopwatch(nanoTime);
@@ -91,7 +91,7 @@ final class LoopMemory {
                 handOver.reason(),
                 cut,
                 silence.elapsed(),
-                Optional.of(orphaned).filter(Stopwatch::isRunning).map(Stopwatch::elapsed),
+                orphans.seenFor(),
                 starting.elapsed(),
                 notStreaming.elapsed(),
                 isDataUnusable(),
@@ -142,12 +142,7 @@ final class LoopMemory {
         boolean isSilent = seen.process() == ServerProcess.UNRESPONSIVE || seen.writesHang();
         boolean isExpected = operation.isEmpty() || onlyTends;
         silence.track(isSilent && isExpected);
-        // A look that has not ended in time repeats the postmaster of the one before: only one that was there can have
-        // gone.
-        boolean isWithout = seen.process() == ServerProcess.UNRESPONSIVE
-                && seen.postmaster().isEmpty();
-        orphaned.track(isExpected && isWithout && (hadPostmaster || orphaned.isRunning()));
-        hadPostmaster = seen.postmaster().isPresent();
+        orphans.saw(seen, isExpected);
     }
 
     /** This agent saw its server as primary under a safe lease. */
@@ -166,7 +161,7 @@ final class LoopMemory {
         if (!onlyTends) {
             cut = Optional.empty();
             answer = Optional.empty();
-            orphaned.stop();
+            orphans.forget();
         }
     }
 

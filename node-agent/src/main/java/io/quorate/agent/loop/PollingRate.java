@@ -14,15 +14,20 @@ final class PollingRate {
     /** Standbys that are there confirm within a second or two; for those that are not, it may be days. */
     static final Duration LONGEST_FOR_ADMISSION = Duration.ofSeconds(5);
 
+    /** A node that has not promised by then may be unable to, and a vacancy may last for days. */
+    static final Duration LONGEST_FOR_PROMISE = Duration.ofSeconds(5);
+
     /** Of processes without a postmaster. In a pause nobody ends them. */
     static final Duration LONGEST_FOR_END = Duration.ofSeconds(1);
 
     private final NodeId self;
     private final Stopwatch awaitsAdmission;
+    private final Stopwatch awaitsPromise;
 
     PollingRate(NodeId self, LongSupplier nanoTime) {
         this.self = self;
         awaitsAdmission = new Stopwatch(nanoTime);
+        awaitsPromise = new Stopwatch(nanoTime);
     }
 
     /**
@@ -38,7 +43,9 @@ final class PollingRate {
         boolean isEndNear = memory.orphaned()
                 .filter(time -> time.compareTo(LONGEST_FOR_END) < 0)
                 .isPresent();
-        boolean isPromiseAwaited = state.lease().isEmpty() && memory.cut().isEmpty();
+        awaitsPromise.track(state.lease().isEmpty() && memory.cut().isEmpty());
+        boolean isPromiseAwaited =
+                awaitsPromise.isRunning() && awaitsPromise.elapsed().compareTo(LONGEST_FOR_PROMISE) < 0;
         boolean isTarget =
                 state.switchover().filter(asked -> asked.to().equals(self)).isPresent();
         // Nothing is to be seen of a server that is down: its start tells its end. Every operation ends with a look.

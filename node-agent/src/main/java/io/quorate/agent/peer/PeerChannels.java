@@ -81,13 +81,6 @@ public final class PeerChannels implements AutoCloseable {
         }
     }
 
-    /** Later calls take a new connection; those under way go on. One that is only just being made is left alone. */
-    void connectAnew(NodeId node) {
-        channel(node)
-                .filter(channel -> channel.getState(false) == ConnectivityState.READY)
-                .ifPresent(ManagedChannel::enterIdle);
-    }
-
     @Override
     public void close() {
         synchronized (connections) {

@@ -1,7 +1,6 @@
 package io.quorate.agent.peer;
 
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.PeerServiceGrpc;
@@ -31,10 +30,6 @@ import org.slf4j.event.Level;
  */
 public final class StatusReporter implements AutoCloseable {
     private static final Duration CALL_DEADLINE = Duration.ofSeconds(1);
-
-    /** In a row, before the connection is given up. By then TCP would wait longer for its next attempt than a new connection takes. */
-    private static final int MOST_UNANSWERED = 5;
-
     private static final Logger LOG = LoggerFactory.getLogger(StatusReporter.class);
 
     private final StatusBoard board;
@@ -138,7 +133,6 @@ public final class StatusReporter implements AutoCloseable {
     private final class PeerLine {
         private final NodeId node;
         private boolean isUnderWay;
-        private int unanswered;
         private Optional<ReportRequest> waiting = Optional.empty();
         private String lastFailure = "";
 
@@ -166,11 +160,6 @@ public final class StatusReporter implements AutoCloseable {
 
         private void ended(String failure) {
             isUnderWay = false;
-            unanswered = failure.equals(Status.Code.DEADLINE_EXCEEDED.name()) ? unanswered + 1 : 0;
-            if (unanswered == MOST_UNANSWERED) {
-                unanswered = 0;
-                channels.connectAnew(node);
-            }
             if (!failure.equals(lastFailure)) {
                 // That a node is down is the status's to tell; that its name is wrong, or no name server answers,
                 // nobody else says.

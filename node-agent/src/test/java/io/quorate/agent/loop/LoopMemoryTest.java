@@ -49,6 +49,9 @@ class LoopMemoryTest {
         memory.sawServer(seen(ServerProcess.PRIMARY), true);
         memory.sawServer(without, true);
         pass(Duration.ofMillis(70));
+        assertThat(memory.view().orphaned()).as("before a second look").contains(Duration.ZERO);
+        memory.sawServer(without, true);
+        pass(Duration.ofMillis(950));
         memory.sawServer(without, true);
         assertThat(memory.view().orphaned()).contains(Duration.ofMillis(70));
 

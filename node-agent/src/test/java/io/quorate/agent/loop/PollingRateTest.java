@@ -92,6 +92,15 @@ class PollingRateTest {
     }
 
     @Test
+    void a_node_that_cannot_promise_is_looked_at_in_calm_again() {
+        isDue(ClusterStates.expired(), ServerProcess.REFUSING, false);
+        pass(PollingRate.LONGEST_FOR_PROMISE);
+
+        assertThat(isDue(ClusterStates.expired(), ServerProcess.REFUSING, false))
+                .isFalse();
+    }
+
+    @Test
     void an_operation_needs_no_looks_beside_it() {
         memory.operationStarted("cutting the receiver", false);
 

@@ -61,6 +61,14 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
+    /** {@link #setLimit}, which itself fails soon where this session's process stands still. */
+    public void requireAnswer(Deadline deadline, boolean takesStatements) throws SQLException {
+        setLimit(deadline.atMost(LEAST_PATIENCE), takesStatements);
+        if (deadline.remaining().compareTo(LEAST_PATIENCE) > 0) {
+            setLimit(deadline, takesStatements);
+        }
+    }
+
     /** The server has not answered in time. */
     public static boolean isTimeout(SQLException e) {
         return STATEMENT_TIMEOUT.equals(e.getSQLState()) || e.getCause() instanceof SocketTimeoutException;

@@ -36,15 +36,7 @@ final class Reserve {
      * @throws SQLException when it does not answer: then the server is silent, whatever it says at the door
      */
     Optional<ServerSession> borrow(Deadline deadline) throws SQLException {
-        return borrow(take(deadline), deadline);
-    }
-
-    /** The same without a wait for another borrower. */
-    Optional<ServerSession> borrowIfIdle(Deadline deadline) throws SQLException {
-        return borrow(Optional.ofNullable(idle.poll()), deadline);
-    }
-
-    private Optional<ServerSession> borrow(Optional<ServerSession> kept, Deadline deadline) throws SQLException {
+        Optional<ServerSession> kept = take(deadline);
         if (kept.isEmpty()) {
             return kept;
         }
@@ -56,6 +48,21 @@ final class Reserve {
             if (ServerSession.isTimeout(e)) {
                 throw e;
             }
+            return Optional.empty();
+        }
+    }
+
+    /** For who can open another one: empty also when somebody has it, and when it does not answer soon. */
+    Optional<ServerSession> borrowIfIdle(Deadline deadline) {
+        ServerSession kept = idle.poll();
+        if (kept == null) {
+            return Optional.empty();
+        }
+        try {
+            kept.requireAnswer(deadline, takesStatements);
+            return Optional.of(lend(kept));
+        } catch (SQLException goneOrSilent) {
+            lose(kept);
             return Optional.empty();
         }
     }

@@ -169,10 +169,8 @@ public final class ServerSessions {
         if (kept.isPresent()) {
             try (ServerSession session = kept.get()) {
                 return StandbyPosition.of(session);
-            } catch (SQLException e) {
-                if (ServerSession.isTimeout(e)) {
-                    throw e;
-                }
+            } catch (SQLException goneOrSilent) {
+                // A new one tells whether that is so of the server, too.
             }
         }
         try (ServerSession session = openReplication(deadline)) {

@@ -196,7 +196,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<Lsn> applySync(Epoch epoch, SyncSet set, Duration deadline) {
         return attempt("apply " + set, deadline, limit -> {
-            try (ServerSession session = on.sessions().openQuickly(limit)) {
+            // A new one: a kept session may have read the files later than the postmaster.
+            try (ServerSession session = on.sessions().open(limit)) {
                 return waits.apply(session, epoch, set, limit);
             }
         });
