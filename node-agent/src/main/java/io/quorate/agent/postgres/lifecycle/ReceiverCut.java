@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
 import io.quorate.agent.postgres.config.SyncList;
+import io.quorate.agent.postgres.entry.RefusedByServer;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
@@ -25,6 +26,10 @@ public final class ReceiverCut {
 
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
+
+    private static final Duration QUICK_POLL = Duration.ofMillis(5);
+    private static final String IS_RESTING = "SELECT EXISTS (SELECT FROM pg_stat_activity"
+            + " WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval')";
 
     private final ServerContext on;
 
@@ -48,7 +53,8 @@ public final class ReceiverCut {
             on.live().cutUpstream();
             on.live().writeStandbys(SyncList.blocked());
             on.live().reload(session, deadline);
-            Optional<WalPosition> settled = awaitSettled(session, deadline.atMost(READERS_TIME));
+            awaitPostmaster(deadline);
+            Optional<WalPosition> settled = awaitResting(session, deadline.atMost(READERS_TIME));
             if (settled.isPresent()) {
                 return settled.get();
             }
@@ -61,6 +67,37 @@ public final class ReceiverCut {
             end = flushed(session, deadline);
         }
         return new FreshStandby(on).make(staying, Optional.of(end));
+    }
+
+    /** It does one thing at a time: when it answers, it has told the startup process of the reload, too. */
+    private void awaitPostmaster(Deadline deadline) throws SQLException {
+        try {
+            on.sessions().probe(deadline);
+        } catch (RefusedByServer answer) {
+            // That it can make no process is an answer as well.
+        }
+    }
+
+    /**
+     * The usual end. A startup process that rests between two attempts has no receiver, has asked for none, and reads its settings before the next
+     * attempt (WaitForWALToBecomeAvailable). One that waits for a stream may have asked for a receiver that does not show yet.
+     *
+     * @return empty when the replay is delayed, or does not rest at the deadline
+     */
+    private Optional<WalPosition> awaitResting(ServerSession session, Deadline deadline)
+            throws SQLException, OperationFailed, InterruptedException {
+        while (!deadline.hasPassed()) {
+            boolean isResting = session.isTrue(IS_RESTING);
+            SessionLook look = UpstreamSwitch.requireStandby(session);
+            if (look.isReplayDelayed()) {
+                break;
+            }
+            if (isResting && isSettled(look) && look.replayLsn().isPresent()) {
+                return Optional.of(position());
+            }
+            Thread.sleep(QUICK_POLL.toMillis());
+        }
+        return Optional.empty();
     }
 
     /** How far the WAL goes for sure: a receiver flushes what it has when it ends. After a start it may take long until that is known again. */

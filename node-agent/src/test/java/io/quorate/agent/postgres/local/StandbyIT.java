@@ -8,6 +8,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.process.StandInServer;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -63,6 +64,31 @@ class StandbyIT {
         assertThat(primary.position().map(WalPosition::timeline)).contains(new Timeline(2));
         assertThat(primary.fenceStands()).isTrue();
         assertThat(primary.admitsClients()).isTrue();
+    }
+
+    /** It may have asked for a receiver that is about to appear. */
+    @Test
+    void no_position_is_told_at_once_while_the_startup_process_still_waits_for_a_stream() throws Exception {
+        servers.makePrimary(a);
+        servers.makeStandby(b, a);
+        String startup = "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"
+                + " AND wait_event = 'RecoveryWalStream'";
+        servers.await(() -> !b.query(startup).isEmpty(), servers::logs);
+        long pid = Long.parseLong(b.query(startup).get(0));
+        StandInServer.signal("-STOP", pid);
+        try {
+            assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+            servers.await(() -> !b.look().receiver().isStreaming(), servers::logs);
+            long begin = System.nanoTime();
+
+            ActionResult<WalPosition> unused = b.server().cutReceiver(new Epoch(2), Duration.ofSeconds(3));
+
+            assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(Duration.ofSeconds(1));
+        } finally {
+            StandInServer.signal("-CONT", pid);
+        }
+        assertThat(b.done(b.server().cutReceiver(new Epoch(2), LIMIT)).timeline())
+                .isEqualTo(new Timeline(2));
     }
 
     @Test
