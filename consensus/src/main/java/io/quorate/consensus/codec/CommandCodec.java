@@ -1,6 +1,8 @@
 package io.quorate.consensus.codec;
 
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.DoubtLease;
+import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.proto.v1.AddMember;
 import io.quorate.proto.v1.BeginSwitchover;
@@ -43,6 +45,8 @@ public final class CommandCodec {
             case RENEW_LEASE_FOR -> renewLeaseFor(message.getRenewLeaseFor());
             case RELEASE_LEASE -> releaseLease(message.getReleaseLease());
             case EXPIRE_LEASE -> expireLease(message.getExpireLease());
+            case DOUBT_LEASE -> doubtLease(message.getDoubtLease());
+            case USE_EAGER_FAILOVER -> new UseEagerFailover();
             case RESERVE_TIMELINE -> reserveTimeline(message.getReserveTimeline());
             case REPORT_PROMOTED -> reportPromoted(message.getReportPromoted());
             case RECORD_SYSTEM_IDENTIFIER -> recordSystemIdentifier(message.getRecordSystemIdentifier());
@@ -147,6 +151,12 @@ public final class CommandCodec {
         return new ClusterCommand.ExpireLease(
                 Fields.epoch("expiry's epoch", message.getEpoch()),
                 Fields.count("expiry's renewals", message.getRenewalsSeen()));
+    }
+
+    private static ClusterCommand doubtLease(io.quorate.proto.v1.DoubtLease message) throws CodecException {
+        return new DoubtLease(
+                Fields.epoch("doubt's epoch", message.getEpoch()),
+                Fields.count("doubt's renewals", message.getRenewalsSeen()));
     }
 
     private static ClusterCommand reserveTimeline(ReserveTimeline message) throws CodecException {

@@ -2,6 +2,8 @@ package io.quorate.consensus.codec;
 
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.CommandHandler;
+import io.quorate.consensus.command.DoubtLease;
+import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.AddMember;
 import io.quorate.proto.v1.BeginSwitchover;
@@ -97,6 +99,22 @@ final class CommandWriter implements CommandHandler<io.quorate.proto.v1.ClusterC
                 .setExpireLease(ExpireLease.newBuilder()
                         .setEpoch(command.epoch().number())
                         .setRenewalsSeen(command.renewalsSeen()))
+                .build();
+    }
+
+    @Override
+    public io.quorate.proto.v1.ClusterCommand doubtLease(DoubtLease command) {
+        return envelope()
+                .setDoubtLease(io.quorate.proto.v1.DoubtLease.newBuilder()
+                        .setEpoch(command.epoch().number())
+                        .setRenewalsSeen(command.renewalsSeen()))
+                .build();
+    }
+
+    @Override
+    public io.quorate.proto.v1.ClusterCommand useEagerFailover(UseEagerFailover command) {
+        return envelope()
+                .setUseEagerFailover(io.quorate.proto.v1.UseEagerFailover.getDefaultInstance())
                 .build();
     }
 

@@ -3,6 +3,7 @@ package io.quorate.consensus.codec;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import java.util.List;
+import java.util.Optional;
 
 /** The evidence of a grant to and from its protobuf form. */
 final class EvidenceCodec {
@@ -35,18 +36,24 @@ final class EvidenceCodec {
                 Fields.required(
                         "promised position", message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
                 Fields.incarnation("promise's incarnation", message.getIncarnation()),
-                Fields.epoch("promised epoch", message.getEpoch()));
+                Fields.epoch("promised epoch", message.getEpoch()),
+                message.hasRenewals()
+                        ? Optional.of(Fields.count("promise's renewals", message.getRenewals()))
+                        : Optional.empty());
     }
 
     private static List<io.quorate.proto.v1.Promise> toProto(List<Promise> promises) {
-        return promises.stream()
-                .map(promise -> io.quorate.proto.v1.Promise.newBuilder()
-                        .setNode(promise.node().name())
-                        .setPosition(ModelCodec.toProto(promise.position()))
-                        .setIncarnation(promise.incarnation().word())
-                        .setEpoch(promise.epoch().number())
-                        .build())
-                .toList();
+        return promises.stream().map(EvidenceCodec::toProto).toList();
+    }
+
+    private static io.quorate.proto.v1.Promise toProto(Promise promise) {
+        io.quorate.proto.v1.Promise.Builder message = io.quorate.proto.v1.Promise.newBuilder()
+                .setNode(promise.node().name())
+                .setPosition(ModelCodec.toProto(promise.position()))
+                .setIncarnation(promise.incarnation().word())
+                .setEpoch(promise.epoch().number());
+        promise.renewals().ifPresent(message::setRenewals);
+        return message.build();
     }
 
     private static final class Writer implements Evidence.Handler<io.quorate.proto.v1.Evidence> {

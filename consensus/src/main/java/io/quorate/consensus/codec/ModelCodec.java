@@ -39,7 +39,8 @@ public final class ModelCodec {
                 .setDurationMs(lease.duration().toMillis())
                 .setRenewals(lease.renewals())
                 .setReason(lease.reason())
-                .setPossibleLossBytes(lease.possibleLossBytes());
+                .setPossibleLossBytes(lease.possibleLossBytes())
+                .setIsDoubted(lease.isDoubted());
         lease.position().ifPresent(position -> message.setPosition(toProto(position)));
         lease.predecessor().ifPresent(predecessor -> message.setPredecessor(toProto(predecessor)));
         lease.incarnation().ifPresent(life -> message.setIncarnation(life.word()));
@@ -60,7 +61,8 @@ public final class ModelCodec {
                 message.getIncarnation().isEmpty()
                         ? Optional.empty()
                         : Optional.of(Fields.incarnation("holder's incarnation", message.getIncarnation())),
-                Fields.optional(message.hasCompleteness(), message.getCompleteness(), ModelCodec::fromProto));
+                Fields.optional(message.hasCompleteness(), message.getCompleteness(), ModelCodec::fromProto),
+                message.getIsDoubted());
     }
 
     static io.quorate.proto.v1.Completeness toProto(Completeness then) {
@@ -123,6 +125,7 @@ public final class ModelCodec {
                 .setDurability(toProto(settings.durability()))
                 .setAcknowledgements(settings.acknowledgements())
                 .setMaxLagOnFailoverBytes(settings.maxLagOnFailoverBytes())
+                .setEagerFailover(settings.eagerFailover())
                 .build();
     }
 
@@ -139,7 +142,8 @@ public final class ModelCodec {
                         interval,
                         durability,
                         message.getAcknowledgements(),
-                        message.getMaxLagOnFailoverBytes()));
+                        message.getMaxLagOnFailoverBytes(),
+                        message.getEagerFailover()));
     }
 
     public static io.quorate.proto.v1.Durability toProto(Durability durability) {

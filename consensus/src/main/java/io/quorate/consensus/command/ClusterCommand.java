@@ -39,8 +39,11 @@ public sealed interface ClusterCommand {
      * know it as by those that do not: so all of them come to the same state.
      */
     default int formatVersion() {
-        return ClusterState.FIRST_FORMAT_VERSION;
+        return EagerFormat.isNeededBy(this) ? EagerFormat.VERSION : ClusterState.FIRST_FORMAT_VERSION;
     }
+
+    /** Those of eager failover. */
+    sealed interface Eager extends ClusterCommand permits UseEagerFailover, DoubtLease {}
 
     /** Names the cluster, its members and settings; once. */
     record FoundCluster(String cluster, List<Member> members, ClusterSettings settings) implements ClusterCommand {

@@ -44,6 +44,10 @@ public interface CommandHandler<R> {
 
     R expireLease(ExpireLease command);
 
+    R doubtLease(DoubtLease command);
+
+    R useEagerFailover(UseEagerFailover command);
+
     R reserveTimeline(ReserveTimeline command);
 
     R reportPromoted(ReportPromoted command);

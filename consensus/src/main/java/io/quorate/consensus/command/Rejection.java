@@ -17,6 +17,10 @@ public record Rejection(Code code, String detail) {
         NOT_A_DATA_MEMBER,
         LEASE_IS_HELD,
         NO_LEASE,
+        /** An election is open while the lease is held. */
+        LEASE_IS_DOUBTED,
+        /** This lease has to run out. */
+        NOT_TO_BE_DOUBTED,
         NOT_THE_HOLDER,
         STALE_EPOCH,
         RENEWED_MEANWHILE,

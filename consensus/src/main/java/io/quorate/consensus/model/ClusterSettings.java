@@ -11,6 +11,7 @@ import java.time.Duration;
  * @param acknowledgements how many standbys have to acknowledge a write, 1 or more; fewer where there are fewer, unless the
  *     durability is {@link Durability#STRICT}; of no effect with {@link Durability#ASYNC}
  * @param maxLagOnFailoverBytes how much WAL an automatic failover may give up with {@link Durability#ASYNC}, as far as it is known
+ * @param eagerFailover a lease may be doubted, and the next one granted before it has run out
  */
 public record ClusterSettings(
         Duration leaseDuration,
@@ -18,7 +19,8 @@ public record ClusterSettings(
         Duration renewalInterval,
         Durability durability,
         int acknowledgements,
-        long maxLagOnFailoverBytes) {
+        long maxLagOnFailoverBytes,
+        boolean eagerFailover) {
     public static final int MOST_ACKNOWLEDGEMENTS = 6;
 
     public static final ClusterSettings DEFAULT = new ClusterSettings(
@@ -34,5 +36,21 @@ public record ClusterSettings(
             throw new IllegalArgumentException(
                     "max_lag_on_failover is " + maxLagOnFailoverBytes + " bytes: allowed is 0 or more");
         }
+    }
+
+    /** Without eager failover. */
+    public ClusterSettings(
+            Duration leaseDuration,
+            Duration leaseMargin,
+            Duration renewalInterval,
+            Durability durability,
+            int acknowledgements,
+            long maxLagOnFailoverBytes) {
+        this(leaseDuration, leaseMargin, renewalInterval, durability, acknowledgements, maxLagOnFailoverBytes, false);
+    }
+
+    public ClusterSettings withEagerFailover(boolean isOn) {
+        return new ClusterSettings(
+                leaseDuration, leaseMargin, renewalInterval, durability, acknowledgements, maxLagOnFailoverBytes, isOn);
     }
 }

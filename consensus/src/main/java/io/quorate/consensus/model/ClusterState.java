@@ -55,7 +55,7 @@ public record ClusterState(
         Optional<ClusterRelease> release,
         List<DatabaseReplacement> replacements) {
     /** The latest format that this program knows. */
-    public static final int FORMAT_VERSION = 5;
+    public static final int FORMAT_VERSION = 6;
     /** Every cluster begins with it. */
     public static final int FIRST_FORMAT_VERSION = 1;
 
@@ -171,6 +171,26 @@ public record ClusterState(
     public Optional<SyncReplication> established() {
         return sync.filter(recorded -> lease.filter(held -> held.isHeldBy(recorded.holder(), recorded.epoch()))
                 .isPresent());
+    }
+
+    /** How often the lease has been renewed, while it is doubted: what a promise has to name to count now. */
+    public Optional<Long> doubtedAt() {
+        return lease.filter(Lease::isDoubted).map(Lease::renewals);
+    }
+
+    /**
+     * Why the lease could not be doubted even with eager failover; empty when it could. A long one is that of an agent that is restarted: nobody
+     * would be there to end a false alarm, and its server would go on for that long.
+     */
+    public Optional<String> obstacleToDoubt() {
+        if (pause.kind() != PauseState.Kind.RUNNING || release.isPresent()) {
+            return Optional.of("automatic actions are off");
+        }
+        if (established().filter(record -> !record.isAlone()).isEmpty()) {
+            return Optional.of("no primary is established whose commits wait for standbys");
+        }
+        return lease.filter(held -> held.duration().compareTo(settings.leaseDuration()) > 0)
+                .map(held -> "the lease lasts longer than usual");
     }
 
     /** PostgreSQL's configuration that holds now. */

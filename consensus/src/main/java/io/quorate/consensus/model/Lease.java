@@ -15,6 +15,7 @@ import java.util.Optional;
  *     still measured by what the predecessor wrote
  * @param incarnation the life of its data directory that the holder was chosen for; empty for the first primary
  * @param completeness empty where the grant does not show that the holder has every acknowledged write
+ * @param isDoubted an election is open although it is held; until the next renewal
  */
 public record Lease(
         NodeId holder,
@@ -26,7 +27,8 @@ public record Lease(
         long possibleLossBytes,
         Optional<Vacancy> predecessor,
         Optional<Incarnation> incarnation,
-        Optional<Completeness> completeness) {
+        Optional<Completeness> completeness,
+        boolean isDoubted) {
 
     /** A lease without a predecessor. */
     public Lease(
@@ -47,7 +49,8 @@ public record Lease(
                 possibleLossBytes,
                 Optional.empty(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     public boolean isRenewed() {
@@ -69,7 +72,23 @@ public record Lease(
                 possibleLossBytes,
                 predecessor,
                 incarnation,
-                completeness);
+                completeness,
+                false);
+    }
+
+    public Lease doubted() {
+        return new Lease(
+                holder,
+                epoch,
+                duration,
+                renewals,
+                reason,
+                position,
+                possibleLossBytes,
+                predecessor,
+                incarnation,
+                completeness,
+                true);
     }
 
     /** The same lease of data that have begun another WAL: no position in the old one says anything of them. */
@@ -84,7 +103,8 @@ public record Lease(
                 possibleLossBytes,
                 Optional.empty(),
                 incarnation,
-                Optional.empty());
+                Optional.empty(),
+                isDoubted);
     }
 
     /** The same lease with a position, if it had none. */
@@ -100,6 +120,7 @@ public record Lease(
                 possibleLossBytes,
                 predecessor,
                 incarnation,
-                completeness);
+                completeness,
+                isDoubted);
     }
 }

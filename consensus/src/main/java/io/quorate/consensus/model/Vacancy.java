@@ -20,4 +20,12 @@ public record Vacancy(
         boolean positionIsFinal,
         String reason,
         Optional<NodeId> successor,
-        Optional<Completeness> completeness) {}
+        Optional<Completeness> completeness) {
+    /** The reason of a lease that was ended by the next grant. */
+    public static final String DOUBTED = "doubted";
+
+    /** It had not run out: its holder may have gone on writing for a while. */
+    public boolean wasDoubted() {
+        return !released && reason.equals(DOUBTED);
+    }
+}

@@ -2,9 +2,11 @@ package io.quorate.consensus.statemachine;
 
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.CommandHandler;
+import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
+import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.ClusterState;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +16,7 @@ import java.util.Optional;
  *
  * <p>Every command but {@link ClusterCommand.FoundCluster}, {@link ClusterCommand.RecoverCluster} and {@link ClusterCommand.Observe}
  * needs a founded cluster (NOT_FOUNDED). The other guards stand with the transitions: {@link FoundingTransitions}, {@link
- * RecoveryTransitions}, {@link GrantTransitions}, {@link LeaseTransitions}, {@link PromotionTransitions}, {@link SyncTransitions},
+ * RecoveryTransitions}, {@link GrantTransitions}, {@link LeaseTransitions}, {@link DoubtTransitions}, {@link PromotionTransitions}, {@link SyncTransitions},
  * {@link SwitchoverTransitions}, {@link PauseTransitions}, {@link DecisionTransitions}, {@link MemberTransitions}, {@link
  * SettingsTransitions}, {@link FormatTransitions}, {@link ReplacementTransitions}, {@link ReleaseTransitions}. While a cluster ends, most are refused (RELEASED).
  */
@@ -81,6 +83,16 @@ public final class ClusterStateMachine {
         @Override
         public Transition expireLease(ClusterCommand.ExpireLease command) {
             return state.isFounded() ? LeaseTransitions.expire(state, command) : notFounded();
+        }
+
+        @Override
+        public Transition doubtLease(DoubtLease command) {
+            return state.isFounded() ? DoubtTransitions.doubt(state, command) : notFounded();
+        }
+
+        @Override
+        public Transition useEagerFailover(UseEagerFailover command) {
+            return state.isFounded() ? DoubtTransitions.use(state) : notFounded();
         }
 
         @Override

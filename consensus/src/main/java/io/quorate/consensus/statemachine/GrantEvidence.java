@@ -214,6 +214,9 @@ record GrantEvidence(ClusterState state, NodeId grantee) implements Evidence.Han
                 return Optional.of(reported.node() + " promised epoch " + reported.epoch() + ", not "
                         + state.lastEpoch().next());
             }
+            if (reported.renewals().isPresent()) {
+                return Optional.of(reported.node() + " promised in a doubt, which is over");
+            }
             if (!seen.add(reported.node())) {
                 return Optional.of("the promise of " + reported.node() + " stands twice");
             }

@@ -22,9 +22,12 @@ final class GrantTransitions {
     /**
      * Guard: no lease (LEASE_IS_HELD), the epoch is the next one (STALE_EPOCH), the grantee is a member with a PostgreSQL
      * (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER), automatic actions are on (PAUSED), and the evidence holds ({@link GrantEvidence}).
-     * Effect: a lease with no renewal, the vacancy is over, and so is the grantee's maintenance.
+     * Effect: a lease with no renewal, the vacancy is over, and so is the grantee's maintenance. A doubted lease: {@link DoubtTransitions#grant}.
      */
     static Transition grant(ClusterState state, GrantLease command) {
+        if (state.doubtedAt().isPresent()) {
+            return DoubtTransitions.grant(state, command);
+        }
         Optional<Rejection> refusal = isVacant(state)
                 .or(() -> isNextEpoch(state, command))
                 .or(() -> Guards.isDataMember(state, command.holder()))
@@ -50,7 +53,8 @@ final class GrantTransitions {
                 possibleLossBytes,
                 state.vacancy(),
                 own.map(Promise::incarnation),
-                own.filter(promise -> showsCompleteness(state, command)).map(GrantTransitions::completeness));
+                own.filter(promise -> showsCompleteness(state, command)).map(GrantTransitions::completeness),
+                false);
         return Transition.applied(withoutMaintenance(state, command.holder())
                 .change()
                 .lease(Optional.of(lease))

@@ -1,6 +1,7 @@
 package io.quorate.consensus.statemachine;
 
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.EagerFormat;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
@@ -36,6 +37,7 @@ public final class Invariants {
         checkEpochs(before, after, found);
         checkHolder(after, found);
         checkSameLease(before, after, found);
+        checkDoubt(before, after, found);
         checkVacancy(after, found);
         checkPause(before, after, found);
         checkSwitchovers(before, after, found);
@@ -118,7 +120,9 @@ public final class Invariants {
         boolean isNext = after.lastEpoch().equals(before.lastEpoch().next());
         found.unless(isSame || isNext, "the epoch went from " + before.lastEpoch() + " to " + after.lastEpoch());
         if (isNext) {
-            found.unless(before.lease().isEmpty(), "an epoch was granted over a live lease");
+            found.unless(
+                    before.lease().isEmpty() || before.doubtedAt().isPresent(),
+                    "an epoch was granted over a live lease");
             found.unless(before.pause().kind() == Kind.RUNNING, "an epoch was granted in a pause");
             found.unless(after.lease().isPresent(), "an epoch was granted to nobody");
         }
@@ -169,6 +173,28 @@ public final class Invariants {
                 now.possibleLossBytes() == old.possibleLossBytes()
                         && (now.predecessor().equals(old.predecessor()) || isReplaced(before, after)),
                 "the terms of the grant have changed");
+    }
+
+    /** Standbys take the count of renewals for the only sign that a doubt is over. */
+    private static void checkDoubt(ClusterState before, ClusterState after, Violations found) {
+        found.unless(
+                !after.settings().eagerFailover() || after.formatVersion() >= EagerFormat.VERSION,
+                "eager failover is on in a format that does not know it");
+        if (after.doubtedAt().isPresent()) {
+            found.unless(
+                    after.settings().eagerFailover()
+                            && after.established().isPresent()
+                            && after.pause().kind() == Kind.RUNNING,
+                    "a lease is doubted without eager failover, before its epoch is established, or in a pause");
+        }
+        if (before.doubtedAt().isPresent() && after.lastEpoch().equals(before.lastEpoch())) {
+            found.unless(
+                    after.lease()
+                            .filter(lease -> lease.isDoubted()
+                                    == (lease.renewals() > before.doubtedAt().get()))
+                            .isEmpty(),
+                    "a doubt has ended without a renewal, or has outlived one");
+        }
     }
 
     private static void checkVacancy(ClusterState after, Violations found) {

@@ -8,6 +8,7 @@ import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Vacancy;
@@ -103,22 +104,26 @@ final class LeaseTransitions {
      * since the coordinator began to count (RENEWED_MEANWHILE). Effect: a vacancy with the last known position.
      */
     static Transition expire(ClusterState state, ExpireLease command) {
+        return isOfEpoch(state, command.epoch())
+                .or(() -> Guards.isRunning(state))
+                .or(() -> wasNotRenewedSince(state, command.renewalsSeen()))
+                .map(reason -> Guards.refused(state, reason))
+                .orElseGet(() -> Transition.applied(ended(state, "not renewed in time")));
+    }
+
+    static Optional<Rejection> isOfEpoch(ClusterState state, Epoch epoch) {
         if (state.lease().isEmpty()) {
-            return Transition.rejected(
-                    state, Code.NO_LEASE, "nobody holds the lease; the last epoch was " + state.lastEpoch());
+            return Guards.refuse(Code.NO_LEASE, "nobody holds the lease; the last epoch was " + state.lastEpoch());
         }
-        Lease lease = state.lease().get();
-        if (!lease.epoch().equals(command.epoch())) {
-            return Transition.rejected(
-                    state,
-                    Code.STALE_EPOCH,
-                    "the lease is that of epoch " + lease.epoch() + ", not of " + command.epoch());
-        }
-        Optional<Rejection> refusal =
-                Guards.isRunning(state).or(() -> wasNotRenewedSince(state, command.renewalsSeen()));
-        if (refusal.isPresent()) {
-            return Guards.refused(state, refusal.get());
-        }
+        Epoch held = state.lease().get().epoch();
+        return held.equals(epoch)
+                ? Optional.empty()
+                : Guards.refuse(Code.STALE_EPOCH, "the lease is that of epoch " + held + ", not of " + epoch);
+    }
+
+    /** Without a word of its holder. */
+    static ClusterState ended(ClusterState state, String reason) {
+        Lease lease = state.lease().orElseThrow();
         WalEnd end = WalEnd.of(lease);
         Vacancy vacancy = new Vacancy(
                 lease.epoch(),
@@ -126,16 +131,16 @@ final class LeaseTransitions {
                 false,
                 end.position(),
                 end.isFinal(),
-                "not renewed in time",
+                reason,
                 Optional.empty(),
                 lease.completeness());
-        return Transition.applied(state.change()
+        return state.change()
                 .lease(Optional.empty())
                 .vacancy(Optional.of(vacancy))
-                .build());
+                .build();
     }
 
-    private static Optional<Rejection> wasNotRenewedSince(ClusterState state, long renewalsSeen) {
+    static Optional<Rejection> wasNotRenewedSince(ClusterState state, long renewalsSeen) {
         long renewals = state.lease().orElseThrow().renewals();
         return renewals == renewalsSeen
                 ? Optional.empty()

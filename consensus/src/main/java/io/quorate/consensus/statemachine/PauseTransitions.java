@@ -13,8 +13,8 @@ final class PauseTransitions {
     private PauseTransitions() {}
 
     /**
-     * Guard: not paused (PAUSED), no switchover is pending (SWITCHOVER_PENDING). Effect: paused; also out of a resume that has not
-     * ended.
+     * Guard: not paused (PAUSED), no switchover is pending (SWITCHOVER_PENDING), the lease is not doubted (LEASE_IS_DOUBTED): in a pause no
+     * renewal would end that. Effect: paused; also out of a resume that has not ended.
      */
     static Transition pause(ClusterState state, PauseCluster command) {
         if (state.pause().kind() == Kind.PAUSED) {
@@ -28,6 +28,12 @@ final class PauseTransitions {
                     state,
                     Code.SWITCHOVER_PENDING,
                     "switchover " + state.switchover().get().id() + " is pending");
+        }
+        if (state.doubtedAt().isPresent()) {
+            return Transition.rejected(
+                    state,
+                    Code.LEASE_IS_DOUBTED,
+                    "the primary is missed, and an election is open: try again in some seconds");
         }
         PauseState paused = new PauseState(Kind.PAUSED, state.pause().resumeNumber(), command.requestedBy());
         return Transition.applied(state.change().pause(paused).build());

@@ -9,9 +9,7 @@ import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterState;
 import java.util.Collection;
-import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -48,13 +46,13 @@ class RoundTripTest {
 
     @Test
     void every_kind_of_command_has_a_sample() {
-        assertThat(kindsOf(ClusterCommand.class))
+        assertThat(CommandSamples.kindsOf(ClusterCommand.class))
                 .isEqualTo(commands().stream().map(Object::getClass).collect(Collectors.toSet()));
     }
 
     @Test
     void every_kind_of_evidence_has_a_sample() {
-        assertThat(kindsOf(Evidence.class))
+        assertThat(CommandSamples.kindsOf(Evidence.class))
                 .isEqualTo(CommandSamples.evidence().values().stream()
                         .map(Object::getClass)
                         .collect(Collectors.toSet()));
@@ -71,10 +69,5 @@ class RoundTripTest {
     void an_application_is_read_as_it_was_written() throws CodecException {
         var outcome = new ProposalOutcome.Applied(7);
         assertThat(ReplyCodec.decode(ReplyCodec.encode(outcome))).isEqualTo(outcome);
-    }
-
-    /** Cases are records; the dispatch interface nested beside them is no case. */
-    private static Set<Class<?>> kindsOf(Class<?> sealed) {
-        return Stream.of(sealed.getPermittedSubclasses()).collect(Collectors.toSet());
     }
 }

@@ -68,6 +68,7 @@ final class StateSamples {
         samples.put("state-format-2", healthy().change().formatVersion(2).build());
         samples.put("state-ending", ending(false));
         samples.put("state-ended", ending(true));
+        samples.put("state-doubted", ClusterStates.doubted());
         return samples;
     }
 
@@ -90,7 +91,8 @@ final class StateSamples {
                 4096,
                 released().vacancy(),
                 Optional.of(incarnation(NODE_A)),
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     private static ClusterState configured() {

@@ -32,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** At least one command of each kind, by a name that says what is special about it. */
 public final class CommandSamples {
@@ -116,6 +118,7 @@ public final class CommandSamples {
                 new ClusterCommand.ReportPromoted(
                         NODE_A, EPOCH, new Timeline(3), new Timeline(2), Lsn.parse("FFFFFFFF/FFFFFFFF")));
         addQuorum(samples);
+        addEager(samples);
         samples.put("record", new ClusterCommand.RecordSystemIdentifier(NODE_A, EPOCH, SYSTEM_IDENTIFIER));
         samples.put(
                 "begin-switchover",
@@ -171,6 +174,24 @@ public final class CommandSamples {
 
     private static LoggedDecision asked() {
         return new LoggedDecision(NODE_A, EPOCH, "", "paused", List.of(), "ops@laptop", 1);
+    }
+
+    private static void addEager(Map<String, ClusterCommand> samples) {
+        Promise promise =
+                new Promise(NODE_B, position("0/3000000"), incarnation(NODE_B), EPOCH.next(), Optional.of(5L));
+        samples.put("use-eager-failover", new UseEagerFailover());
+        samples.put("doubt", new DoubtLease(EPOCH, 5));
+        samples.put(
+                "grant-in-doubt",
+                new ClusterCommand.GrantLease(
+                        NODE_B, EPOCH.next(), new Evidence.Promises(List.of(promise)), "doubted"));
+    }
+
+    /** The records of a sealed interface, also those below another one. */
+    public static Set<Class<?>> kindsOf(Class<?> sealed) {
+        return Stream.of(sealed.getPermittedSubclasses())
+                .flatMap(kind -> kind.isSealed() ? kindsOf(kind).stream() : Stream.<Class<?>>of(kind))
+                .collect(Collectors.toSet());
     }
 
     private static void addQuorum(Map<String, ClusterCommand> samples) {

@@ -58,6 +58,20 @@ public final class ClusterStates {
                 .build();
     }
 
+    /** {@link #healthy} with quorum durability and eager failover. */
+    public static ClusterState eager() {
+        return quorum(healthy())
+                .change()
+                .formatVersion(6)
+                .settings(ClusterSettings.DEFAULT.withEagerFailover(true))
+                .build();
+    }
+
+    /** {@link #eager} with its lease doubted, after five renewals. */
+    public static ClusterState doubted() {
+        return eager().change().lease(healthy().lease().map(Lease::doubted)).build();
+    }
+
     /** What node-a has established in epoch 1. */
     public static SyncReplication established(Map<NodeId, Incarnation> standbys, int acknowledgements) {
         return SyncReplication.established(EPOCH, NODE_A, incarnation(NODE_A), standbys, acknowledgements);

@@ -70,7 +70,8 @@ class GrantTransitionsTest {
                         0,
                         expired().vacancy(),
                         Optional.of(incarnation(NODE_B)),
-                        Optional.empty()));
+                        Optional.empty(),
+                        false));
         assertThat(state.lastEpoch()).isEqualTo(NEXT);
         assertThat(state.vacancy()).isEmpty();
         assertThat(state.primary()).as("granted, not promoted").isEmpty();

@@ -11,8 +11,10 @@ import static io.quorate.consensus.model.ClusterStates.witness;
 
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.CommandSamples;
+import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
+import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.DatabaseReplacement;
@@ -61,6 +63,14 @@ final class RandomCommands {
         if (isSettled && state.systemIdentifier().isPresent() && random.nextInt(30) == 0) {
             return replace(state, state.systemIdentifier().get());
         }
+        return state.settings().eagerFailover() && random.nextInt(4) == 0 ? eager(state) : usual(state);
+    }
+
+    private ClusterCommand eager(ClusterState state) {
+        return random.nextInt(10) == 0 ? new UseEagerFailover() : new DoubtLease(epoch(state), renewals(state));
+    }
+
+    private ClusterCommand usual(ClusterState state) {
         return switch (random.nextInt(KINDS)) {
             case 0 -> random.nextInt(4) > 0 ? found() : recover();
             case 1, 2 ->
@@ -194,8 +204,12 @@ final class RandomCommands {
                 Epoch promised = random.nextInt(20) == 0
                         ? state.lastEpoch()
                         : state.lastEpoch().next();
-                promises.add(
-                        new Promise(node, position(state), incarnation(node, 1 + random.nextInt(8) / 7), promised));
+                promises.add(new Promise(
+                        node,
+                        position(state),
+                        incarnation(node, 1 + random.nextInt(8) / 7),
+                        promised,
+                        state.doubtedAt().map(count -> renewals(state))));
             }
         }
         return switch (random.nextInt(3)) {

@@ -18,9 +18,11 @@ import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.CommandCodec;
 import io.quorate.consensus.codec.StateCodec;
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.CommandSamples;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Switchover;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -49,9 +51,11 @@ class RandomWalkTest {
             granted += walk(start, new RandomCommands(new Random(seed)), "seed " + seed, applied, refused);
             seed++;
         }
+        assertThat(walkFromDoubts(applied, refused)).as("grants in a doubt").isPositive();
+
         // A walk that is refused everything proves nothing.
         assertThat(granted).as("epochs that were granted").isGreaterThan(60);
-        assertThat(applied).containsExactlyInAnyOrder(ClusterCommand.class.getPermittedSubclasses());
+        assertThat(applied).containsExactlyInAnyOrderElementsOf(CommandSamples.kindsOf(ClusterCommand.class));
         assertThat(EnumSet.complementOf(EnumSet.copyOf(refused)))
                 .as("codes that never came up")
                 .containsExactly(Rejection.Code.INVARIANT_BROKEN);
@@ -87,6 +91,29 @@ class RandomWalkTest {
                 switchingOver(Switchover.Kind.SWITCHOVER),
                 switchingOver(Switchover.Kind.FAILOVER),
                 applied(ClusterState.EMPTY, RECOVERY));
+    }
+
+    /** Many short ones: a long walk seldom comes to a lease that can be doubted. Returns how many doubts ended in a grant. */
+    private static long walkFromDoubts(Set<Class<?>> applied, Set<Rejection.Code> refused) throws CodecException {
+        RandomCommands commands = new RandomCommands(new Random(SEED));
+        ClusterState state = ClusterStates.doubted();
+        long granted = 0;
+        for (int step = 1; step <= STEPS; step++) {
+            ClusterCommand command = commands.next(state);
+            Transition transition = ClusterStateMachine.apply(state, CommandCodec.decode(CommandCodec.encode(command)));
+            assertThat(transition.breaksInvariant())
+                    .as("%s on %s: %s", command, state, transition.rejection())
+                    .isFalse();
+            transition
+                    .rejection()
+                    .ifPresentOrElse(reason -> refused.add(reason.code()), () -> applied.add(command.getClass()));
+            granted += state.doubtedAt().isPresent()
+                            && transition.state().lastEpoch().equals(EPOCH.next())
+                    ? 1
+                    : 0;
+            state = step % 10 == 0 ? ClusterStates.doubted() : transition.state();
+        }
+        return granted;
     }
 
     /** Returns how many epochs were granted. */

@@ -128,7 +128,7 @@ class ReleasedClusterIT {
         Waiting.until(
                 "the cluster uses the latest format",
                 Duration.ofSeconds(60),
-                () -> run("clusterctl", "events").stdout().contains("format 5 of the log"),
+                () -> run("clusterctl", "events").stdout().contains("format 6 of the log"),
                 () -> run("clusterctl", "events").output()
                         + run("clusterctl", "status").output());
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RollingUpgradeIT {
     private static final String FIRST_RELEASE = "e4f5f91";
     private static final Duration AGENT = Duration.ofSeconds(60);
-    private static final String NEXT_FORMAT = "format 5 of the log";
+    private static final String NEXT_FORMAT = "format 6 of the log";
 
     @TempDir
     Path folder;

@@ -324,7 +324,8 @@ class NodeFactsReaderTest {
                 0,
                 Optional.empty(),
                 chosen,
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     /** In the epoch after that, on the next timeline. */

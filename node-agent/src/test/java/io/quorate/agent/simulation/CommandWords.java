@@ -29,8 +29,10 @@ import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
 import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
 import io.quorate.consensus.command.CommandHandler;
+import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
+import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -84,7 +86,13 @@ record CommandWords(ClusterState before, ClusterState after) implements CommandH
 
     @Override
     public Optional<String> renewLeaseFor(RenewLeaseFor command) {
-        return Optional.of(command.holder() + " has renewed for " + command.duration());
+        if (before.doubtedAt().isPresent()) {
+            return Optional.of(command.holder() + " has renewed: the doubt is over");
+        }
+        boolean isAsBefore = before.lease()
+                .filter(lease -> lease.isRenewed() && lease.duration().equals(command.duration()))
+                .isPresent();
+        return isAsBefore ? Optional.empty() : Optional.of(command.holder() + " has renewed for " + command.duration());
     }
 
     @Override
@@ -102,6 +110,17 @@ record CommandWords(ClusterState before, ClusterState after) implements CommandH
     public Optional<String> expireLease(ExpireLease command) {
         NodeId last = after.vacancy().map(Vacancy::lastHolder).orElseThrow();
         return Optional.of("the lease of " + last + ", epoch " + command.epoch() + ", has expired");
+    }
+
+    @Override
+    public Optional<String> doubtLease(DoubtLease command) {
+        return Optional.of(
+                "the lease of epoch " + command.epoch() + " is doubted, after " + command.renewalsSeen() + " renewals");
+    }
+
+    @Override
+    public Optional<String> useEagerFailover(UseEagerFailover command) {
+        return Optional.of("eager failover is on");
     }
 
     @Override

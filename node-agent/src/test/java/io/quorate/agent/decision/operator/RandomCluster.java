@@ -233,7 +233,8 @@ final class RandomCluster {
                 0,
                 Optional.empty(),
                 Optional.of(StatusBuilder.LIFE),
-                completeness);
+                completeness,
+                false);
     }
 
     /** Of this epoch, or still of the last one; or none was ever established. */
