@@ -45,9 +45,12 @@ public record Candidacy(
     public static Candidacy of(ClusterView view) {
         return of(
                 vacancy(view),
-                view.state().lease().isEmpty()
-                        ? new GivenPromises(view.state().lastEpoch())
-                        : new ForeseenPromises(view));
+                view.state().lease().isEmpty() ? new GivenPromises(view.state()) : new ForeseenPromises(view));
+    }
+
+    /** By what has been promised in the present doubt; its holder has no say. */
+    static Candidacy inDoubt(ClusterView view) {
+        return of(vacancy(view), new GivenPromises(view.state()));
     }
 
     /** The cluster without a lease: as it is, or as it would be if the holder were lost now. */

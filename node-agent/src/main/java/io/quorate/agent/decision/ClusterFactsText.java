@@ -6,6 +6,8 @@ import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.command.ClusterCommand.ExpireLease;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
+import io.quorate.consensus.command.DoubtLease;
+import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
@@ -29,6 +31,15 @@ public final class ClusterFactsText {
                             .map(lease -> ", which " + lease.holder() + " held")
                             .orElse("");
         }
+        if (command instanceof DoubtLease doubt) {
+            return "doubts the lease of epoch " + doubt.epoch()
+                    + state.lease()
+                            .map(lease -> ", which " + lease.holder() + " holds")
+                            .orElse("");
+        }
+        if (command instanceof UseEagerFailover) {
+            return "switches eager failover on";
+        }
         if (command instanceof EndSwitchover end) {
             return "calls off switchover " + end.id() + ": it " + end.detail();
         }
@@ -50,9 +61,15 @@ public final class ClusterFactsText {
 
     /** Of the lease while somebody holds it, else what speaks for and against each data node. */
     public static List<String> facts(CoordinatorView view) {
-        return view.state().lease().isPresent()
-                ? List.of(lease(view, view.state().lease().get()))
-                : election(view);
+        if (view.state().lease().isEmpty()) {
+            return election(view);
+        }
+        List<String> facts =
+                new ArrayList<>(List.of(lease(view, view.state().lease().get())));
+        if (view.state().settings().eagerFailover()) {
+            facts.addAll(Doubts.facts(view));
+        }
+        return facts;
     }
 
     private static String lease(CoordinatorView view, Lease lease) {

@@ -45,6 +45,10 @@ public final class ClusterRules {
             new ClusterRule(
                     "C04", "a switchover has not ended in its time: call it off", ClusterRules::callOffSwitchover),
             new ClusterRule(
+                    "C12",
+                    "the cluster is founded with eager failover: record that before the first grant",
+                    Doubts::switchOn),
+            new ClusterRule(
                     "C05",
                     "there is no first primary yet: choose it, once every data member has said what it holds",
                     view -> FirstPrimary.choose(view.cluster())),
@@ -61,6 +65,13 @@ public final class ClusterRules {
                     "C09",
                     "nobody holds the lease: grant to the candidate with the most advanced WAL, then by priority",
                     Grants::toMostAdvanced),
+            new ClusterRule(
+                    "C13", "the holder is silent, and enough standbys miss it too: doubt its lease", Doubts::doubt),
+            new ClusterRule(
+                    "C14",
+                    "the lease is doubted: grant the next one as soon as the promises are enough",
+                    Doubts::grant),
+            new ClusterRule("C15", "eager failover is off, and would doubt the lease now: note that", Doubts::note),
             new ClusterRule(
                     "C10",
                     "the coordinator runs on the node of a primary that is established: hand Raft leadership to another voter",

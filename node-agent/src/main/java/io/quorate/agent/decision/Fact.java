@@ -66,13 +66,30 @@ public enum Fact {
             (view, sync) -> FactReadings.isPrimaryRecorded(view) && FactReadings.isCounted(view)),
     /** The log holds a promotion of this node in the live epoch. */
     PROMOTION_RECORDED(Scope.MAY_WRITE, "", (view, sync) -> FactReadings.isPromotionRecorded(view)),
-    /** The position for a choice has been read in this vacancy. */
+    /** The position for a choice has been read in this vacancy or doubt. */
     CUT_KNOWN(Scope.OTHER_NODES, "", (view, sync) -> FactReadings.isCutKnown(view)),
     /** A standby that does not stream, of which it is not known that its data must be replaced. */
     QUESTION_DUE(
             Scope.STANDBY_BESIDE_PRIMARY,
             "it does not stream, and the primary has not said why lately",
             (view, sync) -> LineageReading.isQuestionDue(view)),
+    /** Another node's. */
+    DOUBTED(
+            Scope.EAGER_FAILOVER,
+            "the lease is doubted",
+            (view, sync) -> view.othersDoubt().isPresent()),
+    MISSES_PRIMARY(
+            Scope.EAGER_FAILOVER,
+            "the primary's agent is silent, its postmaster does not answer, and no WAL comes",
+            (view, sync) -> view.memory().hearing().missed().isPresent()),
+    PROMISE_VOID(
+            Scope.EAGER_FAILOVER,
+            "the lease has been renewed since this node promised",
+            (view, sync) -> FactReadings.isPromiseVoid(view)),
+    UNHEARD(
+            Scope.EAGER_FAILOVER,
+            "no other node answers",
+            (view, sync) -> view.memory().hearing().isUnheard()),
     REWIND_TRIED(Scope.OTHER_NODES, "", (view, sync) -> view.memory().rewindTried()),
     FENCE_STANDS(Scope.EVERYBODY, "", (view, sync) -> view.server().fenceStands()),
     ADMITS_CLIENTS(Scope.HOLDER, "", (view, sync) -> view.server().admitsClients()),
@@ -123,6 +140,8 @@ public enum Fact {
         ENDING_HOLDER((standing, server) -> false),
         /** Nobody holds the lease, and nobody ever will: nothing but what can write decides beside it. */
         ENDED_CLUSTER((standing, server) -> false),
+        /** It decides for a standby beside a primary, or for that primary, and few other facts count beside it. */
+        EAGER_FAILOVER((standing, server) -> false),
         EVERYBODY((standing, server) -> true),
         HOLDER((standing, server) -> standing.isMine()),
         PRIMARY((standing, server) -> standing.isMine() && server == Server.PRIMARY),

@@ -1,6 +1,7 @@
 package io.quorate.agent.decision;
 
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
@@ -63,10 +64,18 @@ final class FactReadings {
     }
 
     static boolean isCutKnown(NodeView view) {
-        return view.memory()
-                .cut()
-                .filter(cut -> cut.afterEpoch().equals(view.state().lastEpoch()))
-                .isPresent();
+        return view.memory().cut().filter(cut -> cut.isOf(view.state())).isPresent();
+    }
+
+    static boolean isPromiseVoid(NodeView view) {
+        Optional<Lease> undoubted = view.state().lease().filter(lease -> !lease.isDoubted());
+        return undoubted.isPresent()
+                && view.memory()
+                        .cut()
+                        .filter(cut -> cut.afterEpoch().equals(undoubted.get().epoch()))
+                        .flatMap(CutPosition::renewals)
+                        .filter(count -> undoubted.get().renewals() > count)
+                        .isPresent();
     }
 
     static boolean hasFailed(NodeView view) {

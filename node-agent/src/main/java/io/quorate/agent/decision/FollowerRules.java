@@ -87,6 +87,16 @@ final class FollowerRules {
                     facts -> facts.standing() == Standing.VACANT && !facts.is(Fact.CUT_KNOWN),
                     NodeAction.CUT_RECEIVER),
             new NodeRule(
+                    "N66",
+                    "the lease is doubted, and this node misses its holder too: stop receiving, and read the position for the choice",
+                    facts -> facts.is(Fact.DOUBTED) && facts.is(Fact.MISSES_PRIMARY) && !facts.is(Fact.CUT_KNOWN),
+                    NodeAction.CUT_RECEIVER),
+            new NodeRule(
+                    "N67",
+                    "the lease is doubted: wait for what comes of it",
+                    facts -> facts.is(Fact.DOUBTED),
+                    NodeAction.WAIT),
+            new NodeRule(
                     "N47",
                     "the receiver is pointed at a node that is not the promoted holder: cut it",
                     facts -> facts.receiver() == Receiver.ELSEWHERE,

@@ -2,20 +2,25 @@ package io.quorate.agent.decision;
 
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.command.Promise;
-import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.ClusterState;
 import java.util.Optional;
 
 /**
- * What the nodes have promised in the present vacancy.
+ * What the nodes have promised in the present vacancy or doubt.
  *
- * @param last the epoch that ended with it
+ * @param state in which that election is open
  */
-record GivenPromises(Epoch last) implements PromiseSource {
+record GivenPromises(ClusterState state) implements PromiseSource {
     @Override
     public Optional<Promise> promise(NodeStatus status) {
         return status.cut()
-                .filter(cut -> cut.afterEpoch().equals(last))
-                .map(cut -> new Promise(status.node(), cut.position(), cut.incarnation(), last.next()));
+                .filter(cut -> cut.isOf(state))
+                .map(cut -> new Promise(
+                        status.node(),
+                        cut.position(),
+                        cut.incarnation(),
+                        state.lastEpoch().next(),
+                        cut.renewals()));
     }
 
     @Override

@@ -28,6 +28,8 @@ public enum NodeAction {
     GIVE_BACK(true),
     KEEP_SYNC(true),
     ADMIT_CLIENTS(true),
+    /** End the sessions of clients, and let no new ones in; the server goes on. */
+    REFUSE_CLIENTS(true),
     KEEP_SLOTS(true),
     FOLLOW(true),
     /** Ask the primary whether this node's WAL fits, and why it does not stream. Changes nothing. */

@@ -1,6 +1,7 @@
 package io.quorate.agent.decision;
 
 import io.quorate.agent.decision.NodeFacts.Identity;
+import io.quorate.agent.decision.NodeFacts.Lineage;
 import io.quorate.agent.decision.NodeFacts.Server;
 import io.quorate.agent.decision.NodeFacts.Work;
 import io.quorate.agent.observation.ServerRequest;
@@ -17,6 +18,25 @@ public final class NodeRules {
             "an operation is under way, or the last one failed a moment ago: wait",
             facts -> facts.work() != Work.IDLE,
             NodeAction.WAIT);
+    /** Clients would wait for commits that nobody confirms, and read what may be out of date. */
+    private static final NodeRule UNHEARD = new NodeRule(
+            "N64",
+            "nobody answers this primary, and the others may be choosing the next: keep clients out",
+            facts -> facts.is(Fact.UNHEARD) && facts.server() == Server.PRIMARY && facts.is(Fact.ADMITS_CLIENTS),
+            NodeAction.REFUSE_CLIENTS);
+
+    /** Also in a pause, which may begin right after the doubt: the primary would be without its standbys. */
+    private static final NodeRule DOUBT_IS_OVER = new NodeRule(
+            "N65",
+            "a renewal has ended the doubt in which this node promised: follow the holder again",
+            facts -> facts.is(Fact.PROMISE_VOID)
+                    && facts.server() == Server.STANDBY
+                    && facts.identity() == Identity.SAME
+                    && facts.lineage() == Lineage.IN_LINE
+                    && facts.is(Fact.FENCE_STANDS)
+                    && !facts.is(Fact.IN_MAINTENANCE),
+            NodeAction.FOLLOW);
+
     private static final NodeRule PAUSED = new NodeRule(
             "N21", "the cluster is paused: leave the server as it is", facts -> facts.is(Fact.PAUSED), NodeAction.WAIT);
 
@@ -45,6 +65,7 @@ public final class NodeRules {
                             && !facts.is(Fact.ADMITS_CLIENTS)
                             && facts.is(Fact.PROMOTION_RECORDED)
                             && facts.is(Fact.MAY_ADMIT)
+                            && !facts.is(Fact.UNHEARD)
                             && !facts.is(Fact.HANDOVER_ASKED),
                     NodeAction.ADMIT_CLIENTS));
 
@@ -77,9 +98,9 @@ public final class NodeRules {
     private static final List<NodeRule> BOOK = Stream.of(
                     SafetyRules.RULES,
                     LeaseRules.RULES,
-                    List.of(BUSY),
+                    List.of(BUSY, UNHEARD),
                     DURABILITY,
-                    List.of(RELOAD, PAUSED, RELEASED),
+                    List.of(RELOAD, DOUBT_IS_OVER, PAUSED, RELEASED),
                     MAINTENANCE,
                     HolderRules.RULES,
                     FollowerRules.RULES,

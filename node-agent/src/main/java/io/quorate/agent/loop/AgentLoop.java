@@ -6,12 +6,11 @@ import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.decision.NodeFactsReader;
 import io.quorate.agent.decision.NodeRules;
 import io.quorate.agent.decision.sync.SyncWork;
+import io.quorate.agent.doubt.DoubtWatch;
 import io.quorate.agent.fencing.OwnEpoch;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.LeaseView;
-import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeView;
-import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
@@ -19,8 +18,6 @@ import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.LogHealth;
 import io.quorate.consensus.model.ClusterState;
-import io.quorate.consensus.model.NodeId;
-import io.quorate.consensus.model.Promotion;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +53,7 @@ public final class AgentLoop implements AutoCloseable {
     private final Operations operations;
     private final NodeActions actions;
     private final Coordinator coordinator;
+    private final DoubtWatch doubts;
     private final CatchUp catchUp;
     private final OwnStatus own;
     private final DecisionReporter reporter;
@@ -97,6 +95,7 @@ public final class AgentLoop implements AutoCloseable {
                 this::post);
         coordinator = new Coordinator(
                 parts.self(), parts.founding(), parts.log(), parts.journal(), this::post, parts.nanoTime());
+        doubts = parts.doubtWatch(this::post);
         catchUp = new CatchUp(parts.log(), parts.proposals(), this::post, parts.nanoTime());
         reporter = new DecisionReporter(parts.self(), parts.journal());
         thread = new Thread(this::run, "agent-loop");
@@ -258,7 +257,9 @@ public final class AgentLoop implements AutoCloseable {
         guard = parts.guard().complete();
         ClusterState state = applied.state();
         parts.server().belongTo(state);
-        watch.hurry(pollingRate.isDue(state, server));
+        memory.heard(doubts.turn(state, server));
+        renewals.answerDoubt(state.doubtedAt());
+        watch.hurry(pollingRate.isDue(state, server) || doubts.isSuspicious());
         if (state.isInMaintenance(parts.self())) {
             memory.leftToOperator();
         }
@@ -271,7 +272,7 @@ public final class AgentLoop implements AutoCloseable {
             orders.look(server.get(), state.lastEpoch());
             own.publish(view(state, server.get()));
         }
-        coordinator.turn(applied, own.withOthers());
+        coordinator.turn(applied, own.withOthers(), memory.hearing());
     }
 
     private void decideForNode(AppliedState applied, ServerObservation seen) {
@@ -352,12 +353,7 @@ public final class AgentLoop implements AutoCloseable {
         server = Optional.of(seen);
         seenAt = ended();
         ClusterState state = parts.log().applied().state();
-        Optional<NodeId> primary = state.primary().map(Promotion::holder);
-        boolean isPrimaryUp = primary.map(parts.statuses().others()::get)
-                .filter(SeenStatus::isFresh)
-                .filter(status -> status.status().role() == NodeRole.PRIMARY)
-                .isPresent();
-        memory.sawServer(seen, isPrimaryUp);
+        memory.sawServer(seen, own.isPrimaryUp(state));
         sync.saw(seen, state);
         boolean serves = seen.process().isPrimary() && parts.clock().isSafe();
         if (serves) {
@@ -381,6 +377,7 @@ public final class AgentLoop implements AutoCloseable {
         thread.interrupt();
         awaitEnd();
         watch.close();
+        doubts.close();
         operations.close();
         emergencyStop.close();
     }

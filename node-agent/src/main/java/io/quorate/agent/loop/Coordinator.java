@@ -8,8 +8,10 @@ import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CoordinatorView;
+import io.quorate.agent.observation.Hearing;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;
@@ -36,8 +38,12 @@ final class Coordinator {
     /** Rules that wait because nobody may be chosen, not because something is about to come. */
     private static final Set<String> REFUSING = Set.of("C06", "C09");
 
+    /** The rule that waits where it would act with eager failover. */
+    private static final String WATCHING = "C15";
+
     private final NodeId self;
     private final ClusterCommand founding;
+    private final boolean isEagerAsked;
     private final ClusterLog log;
     private final Journal journal;
     private final LoopExecutor wake;
@@ -62,7 +68,13 @@ final class Coordinator {
             LoopExecutor wake,
             LongSupplier nanoTime) {
         this.self = self;
-        this.founding = founding;
+        this.isEagerAsked =
+                founding instanceof FoundCluster first && first.settings().eagerFailover();
+        // The first format does not know that setting: rule C12 records it.
+        this.founding = founding instanceof FoundCluster first
+                ? new FoundCluster(
+                        first.cluster(), first.members(), first.settings().withEagerFailover(false))
+                : founding;
         this.log = log;
         this.journal = journal;
         this.wake = wake;
@@ -74,7 +86,7 @@ final class Coordinator {
         sinceFailedProposal = new Stopwatch(nanoTime);
     }
 
-    void turn(AppliedState applied, Map<NodeId, SeenStatus> statuses) {
+    void turn(AppliedState applied, Map<NodeId, SeenStatus> statuses, Hearing hearing) {
         Leadership leadership = log.leadership();
         if (!leadership.isSelfReady()) {
             leading.stop();
@@ -93,7 +105,7 @@ final class Coordinator {
             propose("C00", founding, note(applied.state(), "C00", founding, List.of()));
             return;
         }
-        CoordinatorView view = view(applied.state(), statuses);
+        CoordinatorView view = view(applied.state(), statuses, hearing);
         ClusterDecision decision = ClusterRules.decide(view);
         say(view, decision);
         decision.action().accept(new Effect(view, decision.ruleId())).run();
@@ -129,7 +141,7 @@ final class Coordinator {
         switchover.track(pending != 0);
     }
 
-    private CoordinatorView view(ClusterState state, Map<NodeId, SeenStatus> statuses) {
+    private CoordinatorView view(ClusterState state, Map<NodeId, SeenStatus> statuses, Hearing hearing) {
         return new CoordinatorView(
                 self,
                 new ClusterView(state, statuses, SeenStatus.FRESH),
@@ -137,7 +149,9 @@ final class Coordinator {
                 leaseSilence.elapsed(),
                 vacant.elapsed(),
                 switchover.elapsed(),
-                sinceTransfer.elapsed());
+                sinceTransfer.elapsed(),
+                hearing,
+                isEagerAsked);
     }
 
     /** One line when the book says something else than before. */
@@ -161,6 +175,8 @@ final class Coordinator {
                     decision.ruleId(),
                     "grants nothing: " + text,
                     ClusterFactsText.facts(view)));
+        } else if (WATCHING.equals(decision.ruleId())) {
+            journal.note(Note.ofRule(view.state().lastEpoch(), WATCHING, text, ClusterFactsText.facts(view)));
         }
     }
 

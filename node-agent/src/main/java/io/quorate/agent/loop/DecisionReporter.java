@@ -68,6 +68,7 @@ final class DecisionReporter {
                     GIVE_BACK,
                     RESTART,
                     ADMIT_CLIENTS,
+                    REFUSE_CLIENTS,
                     FOLLOW,
                     REWIND,
                     CLONE -> true;

@@ -1,6 +1,7 @@
 package io.quorate.agent.loop;
 
 import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.Hearing;
 import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
@@ -60,6 +61,7 @@ final class LoopMemory {
     private ServerRequest order = ServerRequest.NONE;
     private int failedStarts;
     private boolean isStopping;
+    private Hearing hearing = Hearing.NONE;
 
     LoopMemory(LongSupplier nanoTime) {
         silence = new Stopwatch(nanoTime);
@@ -94,7 +96,16 @@ final class LoopMemory {
                 !sinceSlots.isRunning() || sinceSlots.elapsed().compareTo(BETWEEN_SLOT_LOOKS) > 0,
                 answer,
                 order,
-                isStopping);
+                isStopping,
+                hearing);
+    }
+
+    void heard(Hearing now) {
+        hearing = now;
+    }
+
+    Hearing hearing() {
+        return hearing;
     }
 
     void sawServer(ServerObservation seen, boolean isPrimaryUp) {

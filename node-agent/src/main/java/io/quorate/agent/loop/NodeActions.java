@@ -11,6 +11,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Complaint;
+import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.consensus.command.ClusterCommand.ReleaseLease;
 import io.quorate.consensus.log.AppliedState;
@@ -111,6 +112,7 @@ final class NodeActions {
             case RELOAD -> reload();
             case RESTART -> restart(view);
             case ADMIT_CLIENTS -> run("admitting clients", true, () -> server.admitClients(SHORT));
+            case REFUSE_CLIENTS -> refuseClients();
             case KEEP_SLOTS -> keepSlots(view);
             case FOLLOW -> standby.follow(view);
             case ASK_UPSTREAM -> standby.ask(view);
@@ -151,7 +153,7 @@ final class NodeActions {
         if (view.state().pause().kind() == PauseState.Kind.RESUMING) {
             return renewToResume(view);
         }
-        renewals.send(view.state(), ownPosition(view));
+        renewals.send(view.state(), Renewals.ownPosition(view));
         return true;
     }
 
@@ -160,30 +162,9 @@ final class NodeActions {
         renewals.sendToResume(
                 lease,
                 view.state().settings(),
-                ownPosition(view),
+                Renewals.ownPosition(view),
                 view.state().pause().resumeNumber());
         return true;
-    }
-
-    /**
-     * Only a primary's position says what has been written; a standby's would say less than the last primary's. Of one that refuses its agent the
-     * last checkpoint is known: it counts where it is later than what was told before.
-     */
-    private static Optional<WalPosition> ownPosition(NodeView view) {
-        return switch (view.server().process()) {
-            case PRIMARY -> view.server().position();
-            case REFUSING_PRIMARY -> view.server().position().filter(checkpoint -> isNews(view, checkpoint));
-            case DOWN, STARTING, IN_RECOVERY, REFUSING, UNRESPONSIVE, DISPLACED, FOREIGN -> Optional.empty();
-        };
-    }
-
-    private static boolean isNews(NodeView view, WalPosition checkpoint) {
-        return view.state()
-                .lease()
-                .flatMap(Lease::position)
-                .filter(told -> told.timeline().equals(checkpoint.timeline())
-                        && !checkpoint.lsn().isAfter(told.lsn()))
-                .isEmpty();
     }
 
     private boolean release(NodeView view, String why) {
@@ -231,9 +212,10 @@ final class NodeActions {
         memory.operationStarted(name, false);
         // While nobody holds the lease, whatever comes next is not followed from before.
         Epoch promised = isVacant ? after.next() : after;
-        operations.run(() -> parts.server().cutReceiver(promised, SHORT), (result, seen) -> {
-            if (result instanceof ActionResult.Done<WalPosition> done && isVacant) {
-                conclude(name, promised(after, done, seen), seen);
+        Optional<Long> doubt = view.othersDoubt();
+        operations.run(() -> standby.cut(promised, doubt), (result, seen) -> {
+            if (result instanceof ActionResult.Done<WalPosition> done && (isVacant || doubt.isPresent())) {
+                conclude(name, promised(after, doubt, done, seen), seen);
             } else {
                 conclude(name, result, seen);
             }
@@ -242,11 +224,11 @@ final class NodeActions {
     }
 
     private ActionResult<WalPosition> promised(
-            Epoch after, ActionResult.Done<WalPosition> done, ServerObservation seen) {
+            Epoch after, Optional<Long> doubt, ActionResult.Done<WalPosition> done, ServerObservation seen) {
         if (seen.incarnation().isEmpty()) {
             return ActionResult.failed("which life of its data directory this is, is not known: it cannot promise");
         }
-        memory.cutAt(new CutPosition(after, done.value(), seen.incarnation().get()));
+        memory.cutAt(new CutPosition(after, done.value(), seen.incarnation().get(), doubt));
         return done;
     }
 
@@ -308,6 +290,12 @@ final class NodeActions {
             conclude(name, result, seen);
         });
         return true;
+    }
+
+    /** Commits that waited are visible afterwards: a new proof has them confirmed before anybody gets in again. */
+    private boolean refuseClients() {
+        DoubtSteps steps = parts.server().doubtSteps().orElseThrow();
+        return run("keeping clients out", true, () -> steps.refuseClients(SHORT), result -> sync.doubt());
     }
 
     private boolean reload() {

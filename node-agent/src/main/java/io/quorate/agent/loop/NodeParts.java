@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.doubt.DoubtWatch;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
@@ -11,6 +12,7 @@ import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -65,5 +67,11 @@ public record NodeParts(
                 nanoTime,
                 threads,
                 exit);
+    }
+
+    /** @param loop takes work to the loop thread */
+    DoubtWatch doubtWatch(Executor loop) {
+        return new DoubtWatch(
+                self, server.doubtSteps(), statuses::others, threads.single("primary-probe"), loop, nanoTime);
     }
 }

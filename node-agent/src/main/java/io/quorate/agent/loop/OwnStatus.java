@@ -1,9 +1,13 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.doubt.DoubtWatch;
+import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Promotion;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,11 +18,14 @@ final class OwnStatus {
     private final NodeParts parts;
     private final LoopMemory memory;
     private final StatusWriter writer;
+    private final Stopwatch sinceUrgent;
     private Optional<NodeStatus> published = Optional.empty();
 
     OwnStatus(NodeParts parts, LoopMemory memory) {
         this.parts = parts;
         this.memory = memory;
+        sinceUrgent = new Stopwatch(parts.nanoTime());
+        sinceUrgent.restart();
         writer = new StatusWriter(
                 parts.agentIncarnation(),
                 parts.agentVersion(),
@@ -42,6 +49,11 @@ final class OwnStatus {
                 .filter(before ->
                         view.state().switchover().isEmpty() || before.lsn().equals(status.lsn()))
                 .isEmpty();
+        isUrgent |= view.state().settings().eagerFailover()
+                && sinceUrgent.elapsed().compareTo(DoubtWatch.BETWEEN_REPORTS) >= 0;
+        if (isUrgent) {
+            sinceUrgent.restart();
+        }
         published = Optional.of(status);
         parts.statuses().publish(status, isUrgent);
     }
@@ -51,5 +63,15 @@ final class OwnStatus {
         Map<NodeId, SeenStatus> statuses = new HashMap<>(parts.statuses().others());
         published.ifPresent(own -> statuses.put(parts.self(), new SeenStatus(own, Duration.ZERO)));
         return statuses;
+    }
+
+    /** Another node is recorded as primary, and has said so itself a moment ago. */
+    boolean isPrimaryUp(ClusterState state) {
+        return state.primary()
+                .map(Promotion::holder)
+                .map(parts.statuses().others()::get)
+                .filter(SeenStatus::isFresh)
+                .filter(status -> status.status().role() == NodeRole.PRIMARY)
+                .isPresent();
     }
 }

@@ -5,6 +5,7 @@ import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.fencing.SentAt;
 import io.quorate.agent.observation.GuardView;
+import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.RenewalView;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.RenewLease;
@@ -50,6 +51,7 @@ final class Renewals {
     private long lastAnswered;
     private boolean lastFailed;
     private long lastCountedAt;
+    private Optional<Long> seenDoubt = Optional.empty();
     /** The resume whose first renewal was sent; they are numbered from 1. */
     private long boundResume;
     /** Since the agent is about to be restarted. */
@@ -132,6 +134,14 @@ final class Renewals {
         }
         leaving = Optional.of(kept);
         sinceSent.stop();
+    }
+
+    /** A renewal ends a doubt, and the standbys wait for that: the next one is due at once. */
+    void answerDoubt(Optional<Long> doubtedAt) {
+        if (doubtedAt.isPresent() && !doubtedAt.equals(seenDoubt)) {
+            sinceSent.stop();
+        }
+        seenDoubt = doubtedAt;
     }
 
     /** A new lease: the first renewal is due at once. */
@@ -308,5 +318,26 @@ final class Renewals {
         } else {
             LOG.atWarn().addKeyValue("epoch", epoch).log("the guard could not be armed; the renewal extends nothing");
         }
+    }
+
+    /**
+     * Only a primary's position says what has been written; a standby's would say less than the last primary's. Of one that refuses its agent the
+     * last checkpoint is known: it counts where it is later than what was told before.
+     */
+    static Optional<WalPosition> ownPosition(NodeView view) {
+        return switch (view.server().process()) {
+            case PRIMARY -> view.server().position();
+            case REFUSING_PRIMARY -> view.server().position().filter(checkpoint -> isNews(view, checkpoint));
+            case DOWN, STARTING, IN_RECOVERY, REFUSING, UNRESPONSIVE, DISPLACED, FOREIGN -> Optional.empty();
+        };
+    }
+
+    private static boolean isNews(NodeView view, WalPosition checkpoint) {
+        return view.state()
+                .lease()
+                .flatMap(Lease::position)
+                .filter(told -> told.timeline().equals(checkpoint.timeline())
+                        && !checkpoint.lsn().isAfter(told.lsn()))
+                .isEmpty();
     }
 }

@@ -80,6 +80,20 @@ final class StandbyActions {
         return runner.run("following", false, following, result -> {});
     }
 
+    /**
+     * For the operation thread. The promise of a doubt goes further than the epoch, which leaves it as it is.
+     *
+     * @param doubt how often the lease of that epoch has been renewed, if it is doubted
+     */
+    ActionResult<WalPosition> cut(Epoch epoch, Optional<Long> doubt) {
+        if (doubt.isPresent()
+                && server.doubtSteps().orElseThrow().promise(epoch, doubt.get())
+                        instanceof ActionResult.Failed<Void> failed) {
+            return ActionResult.failed(failed.reason());
+        }
+        return server.cutReceiver(epoch, SHORT);
+    }
+
     boolean ask(NodeView view) {
         Upstream upstream = Upstream.of(view.state(), view.others());
         if (view.memory().answer().isEmpty()) {

@@ -83,6 +83,7 @@ final class StatusWriter {
                 server.dataDirectory(),
                 server.incarnation(),
                 view.memory().cut().filter(cut -> isPresent(cut, view)).filter(cut -> mayPromise(cut, view)),
+                view.memory().hearing().missed(),
                 facts.waitsToLeave() || facts.is(Fact.STOPPING),
                 isLeftAlone(view, facts),
                 notElectable(view, gaveBack),
@@ -149,7 +150,7 @@ final class StatusWriter {
     }
 
     private static boolean isPresent(CutPosition cut, NodeView view) {
-        return cut.afterEpoch().equals(view.state().lastEpoch());
+        return cut.isOf(view.state());
     }
 
     private static boolean mayPromise(CutPosition cut, NodeView view) {

@@ -19,6 +19,7 @@ final class SyncRun {
     private final Stopwatch since;
     private Optional<SyncProof> proof;
     private boolean mayBeOvertaken;
+    private boolean wasOpen;
 
     /**
      * @param recovered whatever the server recovered lies before it
@@ -53,6 +54,15 @@ final class SyncRun {
     /** The log has a later record than all that were proposed before, or the lease is gone. */
     void settled() {
         mayBeOvertaken = false;
+    }
+
+    /** Clients get in, or did before they were kept out. */
+    void opened() {
+        wasOpen = true;
+    }
+
+    boolean wasOpen() {
+        return wasOpen;
     }
 
     boolean mayBeOvertaken() {

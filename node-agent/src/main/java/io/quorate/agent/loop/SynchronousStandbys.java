@@ -122,6 +122,10 @@ final class SynchronousStandbys {
             current = Optional.of(new SyncRun(postmaster, seen.epoch(), end.get(), proof, !isFirstOfEpoch, nanoTime));
         }
         promoted = Optional.empty();
+        if (seen.admitsClients() && state.settings().eagerFailover()) {
+            // Standbys that are away for a doubt get the time that they always get, also while clients are kept out.
+            current.get().opened();
+        }
         current.get().tracks().saw(seen.replication(), seen.epoch(), HeardStandbys.of(state, self), end.get());
     }
 
@@ -213,7 +217,7 @@ final class SynchronousStandbys {
         if (state.settings().durability() == Durability.ASYNC) {
             return Optional.of(Map.of());
         }
-        if (seen.admitsClients() && state.established().isPresent()) {
+        if ((seen.admitsClients() || run.wasOpen()) && state.established().isPresent()) {
             return Optional.of(
                     StandbySelection.standing(standbys, state.settings().acknowledgements()));
         }

@@ -14,6 +14,8 @@ import java.util.Map;
  * @param vacantFor since it saw the lease end; zero while there is one, never longer than {@code leadingFor}
  * @param switchoverFor since it saw the pending switchover; zero when there is none
  * @param sinceTransfer since it last tried to hand leadership over
+ * @param hearing of the holder
+ * @param isEagerAsked its own file asks that the cluster is founded with eager failover
  */
 public record CoordinatorView(
         NodeId self,
@@ -22,7 +24,9 @@ public record CoordinatorView(
         Duration leaseSilence,
         Duration vacantFor,
         Duration switchoverFor,
-        Duration sinceTransfer) {
+        Duration sinceTransfer,
+        Hearing hearing,
+        boolean isEagerAsked) {
     public ClusterState state() {
         return cluster.state();
     }

@@ -25,6 +25,7 @@ import java.util.Optional;
  * @param answer what the primary said last of this standby's WAL; empty since it has streamed, or its server was changed
  * @param order what an operator has asked of the server
  * @param isStopping the node is being stopped for good
+ * @param hearing of the holder, or of the others
  */
 public record NodeMemory(
         Optional<String> operation,
@@ -44,7 +45,8 @@ public record NodeMemory(
         boolean slotsAreDue,
         Optional<UpstreamAnswer> answer,
         ServerRequest order,
-        boolean isStopping) {
+        boolean isStopping,
+        Hearing hearing) {
 
     /** No operation under way ends it. */
     public boolean leavesServerRunning() {

@@ -18,7 +18,8 @@ import java.util.Optional;
  * @param timeline timeline of the WAL that the node holds
  * @param lsn end of what it holds
  * @param incarnation which life of its data directory; empty when there is no whole one
- * @param cut its promise in the present vacancy
+ * @param cut its promise in the present vacancy or doubt
+ * @param missedEpoch see {@link Hearing#missed}
  * @param leavesSync it must clone, rewind or stop, and waits until it counts no more among those who hold acknowledged writes
  * @param isInMaintenance its agent has left its server to an operator, and does nothing with it
  * @param notElectable why the node must not be chosen now; empty when nothing speaks against it
@@ -49,6 +50,7 @@ public record NodeStatus(
         DataDirectory dataDirectory,
         Optional<Incarnation> incarnation,
         Optional<CutPosition> cut,
+        Optional<Epoch> missedEpoch,
         boolean leavesSync,
         boolean isInMaintenance,
         Optional<String> notElectable,
@@ -79,6 +81,7 @@ public record NodeStatus(
         return role == other.role
                 && state == other.state
                 && cut.equals(other.cut)
+                && missedEpoch.equals(other.missedEpoch)
                 && operation.equals(other.operation)
                 && notElectable.equals(other.notElectable)
                 && leavesSync == other.leavesSync
@@ -138,6 +141,7 @@ public record NodeStatus(
                 dataDirectory,
                 incarnation,
                 cut,
+                missedEpoch,
                 leavesSync,
                 isInMaintenance,
                 notElectable,

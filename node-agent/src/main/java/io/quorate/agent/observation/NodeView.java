@@ -1,8 +1,10 @@
 package io.quorate.agent.observation;
 
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * All that the node's rules may look at: one moment of one node.
@@ -25,5 +27,12 @@ public record NodeView(
         Map<NodeId, SeenStatus> others) {
     public NodeView {
         others = Map.copyOf(others);
+    }
+
+    /** How often another node's lease has been renewed, while it is doubted. A holder has no part in that election. */
+    public Optional<Long> othersDoubt() {
+        return state.lease()
+                .filter(lease -> lease.isDoubted() && !lease.holder().equals(self))
+                .map(Lease::renewals);
     }
 }

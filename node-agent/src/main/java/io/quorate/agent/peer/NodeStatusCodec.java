@@ -58,6 +58,8 @@ public final class NodeStatusCodec {
         status.cut()
                 .ifPresent(cut -> message.setCutPosition(ModelCodec.toProto(cut.position()))
                         .setCutAfterEpoch(cut.afterEpoch().number()));
+        status.cut().flatMap(CutPosition::renewals).ifPresent(message::setCutRenewals);
+        status.missedEpoch().map(Epoch::number).ifPresent(message::setMissedEpoch);
         status.leaseReport().ifPresent(report -> message.setLeaseFigures(LeaseReportCodec.encode(report)));
         status.leaseRemaining().ifPresent(left -> message.setLeaseRemainingMs(Math.max(0, left.toMillis())));
         return message.build();
@@ -89,12 +91,11 @@ public final class NodeStatusCodec {
                 StatusWords.decode(message.getDataDirectory()),
                 incarnation(message),
                 cut(message),
+                knownEpoch("missed_epoch", message.getMissedEpoch()),
                 message.getLeavesSync(),
                 message.getInMaintenance(),
                 text(message.getNotElectable()),
-                known(message.getGaveBackEpoch()).isPresent()
-                        ? Optional.of(epoch("gave_back_epoch", message.getGaveBackEpoch()))
-                        : Optional.empty(),
+                knownEpoch("gave_back_epoch", message.getGaveBackEpoch()),
                 message.getReplayPaused(),
                 text(message.getReplayDelay()),
                 message.hasAdmitsClients() ? Optional.of(message.getAdmitsClients()) : Optional.empty(),
@@ -132,7 +133,8 @@ public final class NodeStatusCodec {
         return Optional.of(new CutPosition(
                 epoch("cut_after_epoch", message.getCutAfterEpoch()),
                 ModelCodec.fromProto(message.getCutPosition()),
-                incarnation.get()));
+                incarnation.get(),
+                message.hasCutRenewals() ? Optional.of(message.getCutRenewals()) : Optional.empty()));
     }
 
     private static Optional<Incarnation> incarnation(io.quorate.proto.v1.NodeStatus message) throws CodecException {
@@ -187,6 +189,10 @@ public final class NodeStatusCodec {
             throw new CodecException(field + " is " + number + ": allowed is 0 or more");
         }
         return new Epoch(number);
+    }
+
+    private static Optional<Epoch> knownEpoch(String field, long number) throws CodecException {
+        return number == 0 ? Optional.empty() : Optional.of(epoch(field, number));
     }
 
     private static Optional<Timeline> timeline(int unsigned) {

@@ -37,6 +37,11 @@ public interface PostgresServer {
         return Optional.empty();
     }
 
+    /** What eager failover needs; empty where there is no server. */
+    default Optional<DoubtSteps> doubtSteps() {
+        return Optional.empty();
+    }
+
     /** One look; answers within about a second, whatever the server does. */
     ServerObservation observe();
 

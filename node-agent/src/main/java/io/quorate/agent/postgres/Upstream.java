@@ -15,8 +15,13 @@ import java.util.Optional;
  * @param epoch in which the node is primary; who streams from it says so by its name
  * @param takesTls its agent has made sure that its server does: whoever connects demands it, and that the server proves itself. Else TLS is
  *     only asked for, because an older agent, or one without certificates, may be there
+ * @param renewals of its lease, as this node's own log has them; 0 without eager failover. See {@link ReceiverPromise}
  */
-public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean takesTls) {
+public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean takesTls, long renewals) {
+    public Upstream(NodeId node, String host, int port, Epoch epoch, boolean takesTls) {
+        this(node, host, port, epoch, takesTls, 0);
+    }
+
     public Upstream(NodeId node, String host, int port, Epoch epoch) {
         this(node, host, port, epoch, false);
     }
@@ -40,11 +45,12 @@ public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean 
                 primary.epoch(),
                 Optional.ofNullable(others.get(holder))
                         .flatMap(seen -> seen.status().takesTls())
-                        .orElse(false));
+                        .orElse(false),
+                state.settings().eagerFailover() ? state.lease().orElseThrow().renewals() : 0);
     }
 
     /** The same, of which that is known or not. */
     public Upstream takingTls(boolean isSo) {
-        return new Upstream(node, host, port, epoch, isSo);
+        return new Upstream(node, host, port, epoch, isSo, renewals);
     }
 }

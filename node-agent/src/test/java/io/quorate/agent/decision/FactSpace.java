@@ -9,6 +9,7 @@ import io.quorate.agent.decision.NodeFacts.Server;
 import io.quorate.agent.decision.NodeFacts.Standing;
 import io.quorate.agent.decision.NodeFacts.Work;
 import io.quorate.agent.observation.ServerRequest;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
@@ -96,6 +97,37 @@ final class FactSpace {
             }
             visitStopping(renewals, visitor);
             visitEnding(renewals, visitor);
+            visitEager(visitor);
+        }
+
+        /** A standby in a doubt or after one, and a holder that nobody answers. */
+        private void visitEager(Consumer<NodeFacts> visitor) {
+            if (standing.renews() || standing == Standing.NOT_TOLD_SAFE) {
+                FactSet unheard = FactSet.of(Fact.UNHEARD, Fact.PROMOTION_RECORDED, Fact.FENCE_STANDS, Fact.MAY_ADMIT);
+                for (FactSet facts : List.of(unheard, unheard.with(Fact.ADMITS_CLIENTS, true))) {
+                    visitor.accept(with(Renewal.NOT_DUE, Receiver.CUT, Lineage.NOT_TOLD, facts));
+                }
+            }
+            if (standing != Standing.OTHERS || server != Server.STANDBY) {
+                return;
+            }
+            FactSet beside = FactSet.of(Fact.PRIMARY_RECORDED, Fact.FENCE_STANDS);
+            List<FactSet> all = new ArrayList<>();
+            for (int bits = 0; bits < 8; bits++) {
+                all.add(FactSpace.with(
+                        beside.with(Fact.DOUBTED, true),
+                        List.of(Fact.MISSES_PRIMARY, Fact.CUT_KNOWN, Fact.PRIMARY_UP),
+                        bits));
+                all.add(FactSpace.with(
+                        beside.with(Fact.PROMISE_VOID, true),
+                        List.of(Fact.PAUSED, Fact.IN_MAINTENANCE, Fact.PRIMARY_UP),
+                        bits));
+            }
+            for (FactSet facts : all) {
+                for (Receiver receiver : Receiver.values()) {
+                    lineages(facts).forEach(lineage -> visitor.accept(with(Renewal.NOT_DUE, receiver, lineage, facts)));
+                }
+            }
         }
 
         private List<Lineage> lineages(FactSet facts) {

@@ -111,6 +111,7 @@ class NodeRulesExhaustiveTest {
                 || switch (action) {
                     case KEEP_SYNC, ADMIT_CLIENTS -> facts.server() == Server.PRIMARY;
                     case RESTORE_FENCE -> facts.isPrimary() && !facts.is(Fact.FENCE_STANDS);
+                    case FOLLOW -> facts.is(Fact.PROMISE_VOID);
                     case RELOAD -> facts.order() == ServerRequest.RELOAD;
                     default -> !action.isLong();
                 });
@@ -291,6 +292,22 @@ class NodeRulesExhaustiveTest {
         everywhere((facts, action) -> action != NodeAction.STOP
                 || (facts.is(Fact.STOPPING)
                         && (!facts.isWritable() || facts.standing().mayWrite())));
+    }
+
+    @Test
+    void in_a_doubt_a_standby_follows_nobody_and_promises_only_if_it_misses_the_primary() {
+        everywhere((facts, action) -> !facts.is(Fact.DOUBTED)
+                || switch (action) {
+                    case CUT_RECEIVER -> facts.is(Fact.MISSES_PRIMARY);
+                    case FOLLOW, REWIND, ASK_UPSTREAM -> false;
+                    default -> true;
+                });
+    }
+
+    @Test
+    void clients_are_kept_out_only_of_a_primary_that_nobody_answers_and_not_let_in_there() {
+        everywhere((facts, action) ->
+                action != (facts.is(Fact.UNHEARD) ? NodeAction.ADMIT_CLIENTS : NodeAction.REFUSE_CLIENTS));
     }
 
     @Test

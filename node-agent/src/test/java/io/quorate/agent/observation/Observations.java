@@ -93,6 +93,7 @@ public final class Observations {
                 directory,
                 directory == DataDirectory.PRESENT ? Optional.of(ClusterStates.incarnation(node)) : Optional.empty(),
                 cut,
+                Optional.empty(),
                 false,
                 false,
                 notElectable,
@@ -131,7 +132,9 @@ public final class Observations {
                 Duration.ofMillis(500),
                 vacantFor,
                 Duration.ZERO,
-                Duration.ofMinutes(1));
+                Duration.ofMinutes(1),
+                Hearing.NONE,
+                false);
     }
 
     public static CoordinatorView silentFor(CoordinatorView view, Duration leaseSilence) {
@@ -142,7 +145,9 @@ public final class Observations {
                 leaseSilence,
                 view.vacantFor(),
                 view.switchoverFor(),
-                view.sinceTransfer());
+                view.sinceTransfer(),
+                Hearing.NONE,
+                false);
     }
 
     /** The same, seen by a coordinator that has led for this long only. */
@@ -154,7 +159,9 @@ public final class Observations {
                 view.leaseSilence(),
                 view.vacantFor(),
                 view.switchoverFor(),
-                view.sinceTransfer());
+                view.sinceTransfer(),
+                Hearing.NONE,
+                false);
     }
 
     public static CoordinatorView seenFrom(CoordinatorView view, NodeId self) {
@@ -165,6 +172,8 @@ public final class Observations {
                 view.leaseSilence(),
                 view.vacantFor(),
                 view.switchoverFor(),
-                view.sinceTransfer());
+                view.sinceTransfer(),
+                Hearing.NONE,
+                false);
     }
 }

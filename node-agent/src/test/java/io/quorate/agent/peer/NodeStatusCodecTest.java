@@ -35,7 +35,12 @@ final class NodeStatusCodecTest {
                 .position(0xFFFF_FFFFL, 0xFFFF_FFFF_0000_0001L)
                 .upstream("node-b")
                 .system(-3)
-                .cut(new CutPosition(new Epoch(0), new WalPosition(new Timeline(4), new Lsn(0)), StatusBuilder.LIFE))
+                .cut(new CutPosition(
+                        new Epoch(0),
+                        new WalPosition(new Timeline(4), new Lsn(0)),
+                        StatusBuilder.LIFE,
+                        Optional.of(0L)))
+                .misses(new Epoch(3))
                 .leavesSync()
                 .leaseReport(new LeaseReport(
                         Duration.ofMillis(1_012),

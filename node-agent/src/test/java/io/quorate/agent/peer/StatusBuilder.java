@@ -40,6 +40,7 @@ public final class StatusBuilder {
     private boolean leavesSync;
     private boolean isInMaintenance;
     private Optional<CutPosition> cut = Optional.empty();
+    private Optional<Epoch> missed = Optional.empty();
     private Optional<String> notElectable = Optional.empty();
     private Optional<Epoch> gaveBackEpoch = Optional.empty();
     private boolean replayPaused;
@@ -136,6 +137,11 @@ public final class StatusBuilder {
 
     public StatusBuilder data(DataDirectory directory) {
         dataDirectory = directory;
+        return this;
+    }
+
+    public StatusBuilder misses(Epoch epoch) {
+        missed = Optional.of(epoch);
         return this;
     }
 
@@ -256,6 +262,7 @@ public final class StatusBuilder {
                 dataDirectory,
                 directoryLife,
                 cut,
+                missed,
                 leavesSync,
                 isInMaintenance,
                 notElectable,

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.process.DurableFiles;
@@ -18,7 +19,8 @@ import java.util.regex.Pattern;
  * by it: so it outlives every process and the machine, and never goes backwards.
  */
 public final class PromiseFile {
-    private static final Pattern FORM = Pattern.compile("nothing before epoch ([0-9]{1,19})\\.\n");
+    private static final Pattern FORM = Pattern.compile(
+            "nothing before epoch ([0-9]{1,19})(?:, until the lease before has more than ([0-9]{1,18}) renewals)?\\.\n");
 
     private final Path file;
     private final DurableFiles writer;
@@ -30,9 +32,14 @@ public final class PromiseFile {
 
     /** A file that cannot be understood may have said anything: what is promised now takes its place. */
     public void raise(Epoch epoch) throws IOException {
+        raise(ReceiverPromise.forGood(epoch));
+    }
+
+    /** The same for one that may be of a doubt. */
+    public void raise(ReceiverPromise promise) throws IOException {
         Found found = read();
-        if (found.isGarbled() || epoch.compareTo(found.epoch()) > 0) {
-            writer.write(file, "nothing before epoch " + epoch + ".\n");
+        if (found.isGarbled() || promise.isBeyond(found.promise())) {
+            writer.write(file, "nothing before epoch " + promise + ".\n");
         }
     }
 
@@ -51,10 +58,10 @@ public final class PromiseFile {
                     "nothing is received from node " + upstream.node() + ": the promise of this node in " + file
                             + " cannot be read, and counts for every epoch until the receiver is cut the next time");
         }
-        if (upstream.epoch().compareTo(found.epoch()) < 0) {
+        if (!found.promise().allows(upstream)) {
             throw new OperationFailed("nothing is received from node " + upstream.node() + " as primary of epoch "
                     + upstream.epoch() + ": this node has promised to receive nothing from before epoch "
-                    + found.epoch());
+                    + found.promise());
         }
     }
 
@@ -63,10 +70,14 @@ public final class PromiseFile {
         try {
             bytes = Files.readAllBytes(file);
         } catch (NoSuchFileException never) {
-            return new Found(Optional.of(Epoch.NONE));
+            return new Found(Optional.of(ReceiverPromise.forGood(Epoch.NONE)));
         }
         Matcher matcher = FORM.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
-        return new Found(matcher.matches() ? epoch(matcher.group(1)) : Optional.empty());
+        if (!matcher.matches()) {
+            return new Found(Optional.empty());
+        }
+        Optional<Long> renewals = Optional.ofNullable(matcher.group(2)).map(Long::valueOf);
+        return new Found(epoch(matcher.group(1)).map(epoch -> new ReceiverPromise(epoch, renewals)));
     }
 
     private static Optional<Epoch> epoch(String digits) {
@@ -78,12 +89,12 @@ public final class PromiseFile {
     }
 
     /** @param known empty when the file cannot be understood */
-    private record Found(Optional<Epoch> known) {
+    private record Found(Optional<ReceiverPromise> known) {
         boolean isGarbled() {
             return known.isEmpty();
         }
 
-        Epoch epoch() {
+        ReceiverPromise promise() {
             return known.orElseThrow();
         }
     }

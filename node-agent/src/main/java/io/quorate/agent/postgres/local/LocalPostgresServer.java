@@ -4,6 +4,7 @@ import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
@@ -19,10 +20,10 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.UnfinishedRejoin;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.entry.RefusedByServer;
+import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.lifecycle.ClientAdmission;
 import io.quorate.agent.postgres.lifecycle.CommitWaits;
-import io.quorate.agent.postgres.lifecycle.DataUnusable;
+import io.quorate.agent.postgres.lifecycle.LocalDoubtSteps;
 import io.quorate.agent.postgres.lifecycle.PromotionRun;
 import io.quorate.agent.postgres.lifecycle.ReceiverCut;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
@@ -125,6 +126,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public Optional<MajorUpgrade> upgrade() {
         return Optional.of(new LocalUpgrade(on, this));
+    }
+
+    @Override
+    public Optional<DoubtSteps> doubtSteps() {
+        return Optional.of(new LocalDoubtSteps(on));
     }
 
     @Override
@@ -347,42 +353,17 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     ActionResult<Void> attemptVoid(String operation, Duration deadline, VoidStep step) {
-        return settle(operation, deadline, limit -> {
+        return Attempts.settle(operation, deadline, limit -> {
             step.run(limit);
             return ActionResult.done();
         });
     }
 
-    <T> ActionResult<T> attempt(String operation, Duration deadline, Step<T> step) {
-        return settle(operation, deadline, limit -> ActionResult.done(step.run(limit)));
+    <T> ActionResult<T> attempt(String operation, Duration deadline, Attempts.Step<T> step) {
+        return Attempts.settle(operation, deadline, limit -> ActionResult.done(step.run(limit)));
     }
 
-    private <T> ActionResult<T> settle(String operation, Duration deadline, Step<ActionResult<T>> step) {
-        try {
-            return step.run(Deadline.in(deadline));
-        } catch (DataUnusable e) {
-            return ActionResult.failedForData(operation + ": " + e.getMessage());
-        } catch (NotBegun e) {
-            return ActionResult.failedBeforeBegin(operation + ": " + e.getMessage());
-        } catch (OperationFailed e) {
-            return ActionResult.failed(operation + ": " + e.getMessage());
-        } catch (RefusedByServer e) {
-            return ActionResult.failed(operation + ": PostgreSQL refuses the agent: " + e.getMessage());
-        } catch (IOException | SQLException e) {
-            return ActionResult.failed(operation + ": " + e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return ActionResult.failed(operation + ": interrupted");
-        }
-    }
-
-    /** An operation with a value. */
-    @FunctionalInterface
-    interface Step<T> {
-        T run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;
-    }
-
-    /** An operation without one. */
+    /** An operation without a value. */
     @FunctionalInterface
     interface VoidStep {
         void run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;

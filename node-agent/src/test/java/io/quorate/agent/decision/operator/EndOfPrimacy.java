@@ -13,6 +13,7 @@ import io.quorate.agent.observation.CoordinatorView;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.GuardView;
+import io.quorate.agent.observation.Hearing;
 import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
@@ -199,7 +200,15 @@ final class EndOfPrimacy {
     /** To whom the coordinator grants the lease, once it waits for nothing more; the log has to agree. */
     Optional<NodeId> granted() {
         ClusterAction action = ClusterRules.decide(new CoordinatorView(
-                        new NodeId("node-z"), view(), LONG, Duration.ZERO, LONG, Duration.ZERO, Duration.ZERO))
+                        new NodeId("node-z"),
+                        view(),
+                        LONG,
+                        Duration.ZERO,
+                        LONG,
+                        Duration.ZERO,
+                        Duration.ZERO,
+                        Hearing.NONE,
+                        false))
                 .action();
         if (action instanceof ClusterAction.Propose proposal && proposal.command() instanceof GrantLease grant) {
             assertThat(ClusterStateMachine.apply(state, grant).rejection()).isEmpty();

@@ -1,8 +1,10 @@
 package io.quorate.agent.postgres.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.process.DurableFiles;
@@ -60,6 +62,34 @@ class PromiseFileTest {
             assertForbidden(2, "before epoch 3");
             assertAllowed(3);
         }
+    }
+
+    @Test
+    void a_promise_in_a_doubt_binds_until_a_later_renewal_of_that_very_epoch() throws IOException {
+        promise.raise(ReceiverPromise.inDoubt(new Epoch(7), 41));
+        promise.raise(new Epoch(7));
+        promise.raise(ReceiverPromise.inDoubt(new Epoch(7), 40));
+        open();
+
+        assertThat(file).hasContent("nothing before epoch 8, until the lease before has more than 41 renewals.");
+        assertThatThrownBy(() -> promise.requireAllowed(renewed(7, 41))).isInstanceOf(OperationFailed.class);
+        assertThatThrownBy(() -> promise.requireAllowed(renewed(6, 42))).isInstanceOf(OperationFailed.class);
+        assertThatCode(() -> promise.requireAllowed(renewed(7, 42))).doesNotThrowAnyException();
+        assertAllowed(8);
+    }
+
+    @Test
+    void the_promise_of_a_vacancy_replaces_that_of_a_doubt_and_never_the_other_way_round() throws IOException {
+        promise.raise(ReceiverPromise.inDoubt(new Epoch(7), 41));
+        promise.raise(new Epoch(8));
+        promise.raise(ReceiverPromise.inDoubt(new Epoch(7), 45));
+
+        assertThat(file).hasContent("nothing before epoch 8.");
+        assertThatThrownBy(() -> promise.requireAllowed(renewed(7, 46))).isInstanceOf(OperationFailed.class);
+    }
+
+    private static Upstream renewed(long epoch, long renewals) {
+        return new Upstream(new NodeId("node-b"), "10.0.0.2", 5432, new Epoch(epoch), false, renewals);
     }
 
     private void assertAllowed(long epoch) {

@@ -3,6 +3,8 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.postgres.DoubtSteps;
+import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -66,6 +68,28 @@ class AdmissionIT {
         a.done(a.server().admitClients(LIMIT));
         a.done(a.server().admitClients(LIMIT));
         assertThat(a.look().admitsClients()).isTrue();
+    }
+
+    @Test
+    void a_primary_that_keeps_clients_out_goes_on_and_its_postmaster_answers_until_it_is_stopped()
+            throws SQLException, IOException {
+        servers.makePrimary(a);
+        DoubtSteps steps = a.server().doubtSteps().orElseThrow();
+        Upstream itself = new Upstream(
+                a.settings().node(), a.settings().ownHost(), a.settings().port(), new Epoch(1));
+
+        try (Connection open = a.connectAsApplication()) {
+            a.done(steps.refuseClients(LIMIT));
+            assertThat(open.isValid(10)).isFalse();
+        }
+        assertThatThrownBy(() -> a.queryAsApplication("SELECT 1")).hasMessageContaining("no pg_hba.conf entry");
+        assertThat(steps.answers(itself, LIMIT)).isTrue();
+        a.done(a.server().admitClients(LIMIT));
+        assertThat(a.queryAsApplication("SELECT current_user")).isEqualTo(List.of("app"));
+
+        a.done(a.server().stopFast(LIMIT));
+        assertThat(steps.answers(itself, LIMIT)).isFalse();
+        assertThat(a.endOfLog()).doesNotContainIgnoringCase("GSS").doesNotContain("startup packet");
     }
 
     @Test

@@ -1,0 +1,40 @@
+package io.quorate.agent.postgres.lifecycle;
+
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.NotBegun;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.entry.RefusedByServer;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+
+/** Turns what an operation throws into its result. */
+public final class Attempts {
+    private Attempts() {}
+
+    public static <T> ActionResult<T> settle(String operation, Duration deadline, Step<ActionResult<T>> step) {
+        try {
+            return step.run(Deadline.in(deadline));
+        } catch (DataUnusable e) {
+            return ActionResult.failedForData(operation + ": " + e.getMessage());
+        } catch (NotBegun e) {
+            return ActionResult.failedBeforeBegin(operation + ": " + e.getMessage());
+        } catch (OperationFailed e) {
+            return ActionResult.failed(operation + ": " + e.getMessage());
+        } catch (RefusedByServer e) {
+            return ActionResult.failed(operation + ": PostgreSQL refuses the agent: " + e.getMessage());
+        } catch (IOException | SQLException e) {
+            return ActionResult.failed(operation + ": " + e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return ActionResult.failed(operation + ": interrupted");
+        }
+    }
+
+    /** An operation with a value. */
+    @FunctionalInterface
+    public interface Step<T> {
+        T run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;
+    }
+}
