@@ -9,14 +9,17 @@ import java.util.Optional;
  *
  * @param known empty when it cannot be read any more
  */
-public record PromiseInMemory(Optional<Epoch> known) {
-    public static final PromiseInMemory NONE = new PromiseInMemory(Optional.of(Epoch.NONE));
+public record PromiseInMemory(Optional<ReceiverPromise> known) {
+    public static final PromiseInMemory NONE = new PromiseInMemory(Optional.of(ReceiverPromise.forGood(Epoch.NONE)));
     public static final PromiseInMemory GARBLED = new PromiseInMemory(Optional.empty());
 
     public PromiseInMemory raisedTo(Epoch epoch) {
-        boolean isKept =
-                known.filter(promised -> promised.compareTo(epoch) >= 0).isPresent();
-        return isKept ? this : new PromiseInMemory(Optional.of(epoch));
+        return raisedTo(ReceiverPromise.forGood(epoch));
+    }
+
+    public PromiseInMemory raisedTo(ReceiverPromise next) {
+        boolean isKept = known.filter(promised -> !next.isBeyond(promised)).isPresent();
+        return isKept ? this : new PromiseInMemory(Optional.of(next));
     }
 
     /** Of a server that is pointed at the primary of this epoch already. */
@@ -24,13 +27,18 @@ public record PromiseInMemory(Optional<Epoch> known) {
         return known.isPresent() ? this : raisedTo(epoch);
     }
 
-    /** WAL may come from the primary of this epoch. */
+    /** WAL may come from the primary of this epoch, however seldom it has renewed. */
     public boolean allows(Epoch upstream) {
-        return known.filter(promised -> promised.compareTo(upstream) <= 0).isPresent();
+        return known.filter(promised -> promised.epoch().compareTo(upstream) <= 0)
+                .isPresent();
+    }
+
+    public boolean allows(Upstream upstream) {
+        return known.filter(promised -> promised.allows(upstream)).isPresent();
     }
 
     @Override
     public String toString() {
-        return known.map(Epoch::toString).orElse("something that cannot be read");
+        return known.map(ReceiverPromise::toString).orElse("something that cannot be read");
     }
 }

@@ -12,6 +12,7 @@ final class Checks implements Invariant {
 
     Checks(World world) {
         all = new ArrayList<>(List.of(
+                world.overlaps(),
                 new OneWritablePrimary(world),
                 new DeadlineWithinLease(world),
                 new AcknowledgedInOrder(world),

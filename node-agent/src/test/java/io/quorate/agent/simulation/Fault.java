@@ -36,11 +36,27 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
         DISK_IS_RESTORED,
         PAUSE,
         SWITCHOVER,
-        STARTED_BY_HAND;
+        STARTED_BY_HAND,
+        /** Until a moment after the next doubt: a renewal and the promises race. */
+        IS_CUT_OFF_UNTIL_DOUBTED,
+        /** The same, and its agent stands still for as long as the fault lasts: standbys could stream again in the doubt. */
+        SEEMS_LOST,
+        IS_DOUBTED_FOR_NOTHING,
+        REPORTS_ARE_LOST,
+        CONFIRMS_LATE;
+
+        /** Drawn only in lives with eager failover. */
+        boolean isEager() {
+            return compareTo(IS_CUT_OFF_UNTIL_DOUBTED) >= 0;
+        }
 
         /** Where it meets the primary it says nothing: a standby's it has to be. */
         boolean isOfStandbys() {
-            return this == STREAMS_SLOWLY || this == REPLAYS_SLOWLY || this == DISK_IS_LOST || this == DISK_IS_RESTORED;
+            return this == STREAMS_SLOWLY
+                    || this == REPLAYS_SLOWLY
+                    || this == DISK_IS_LOST
+                    || this == DISK_IS_RESTORED
+                    || this == CONFIRMS_LATE;
         }
     }
 

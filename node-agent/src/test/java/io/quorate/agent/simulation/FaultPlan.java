@@ -3,11 +3,11 @@ package io.quorate.agent.simulation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Draws the faults of a life: which kinds there are, how often and for how long, is drawn before. So calm lives come out, and wild ones. */
 final class FaultPlan {
     private static final List<Double> LONGEST_MILLIS = List.of(500.0, 1_500.0, 5_000.0, 20_000.0);
-    private static final List<Moment> MOMENTS = List.of(Moment.values());
 
     private static final List<Fault.Kind> MOVES = List.of(
             Fault.Kind.POSTGRES_CRASHES,
@@ -17,11 +17,23 @@ final class FaultPlan {
             Fault.Kind.HOST_LOSES_POWER,
             Fault.Kind.HOST_IS_SUSPENDED);
 
+    private static final List<Fault.Kind> ALARMS = List.of(
+            Fault.Kind.IS_CUT_OFF_UNTIL_DOUBTED,
+            Fault.Kind.IS_CUT_OFF_UNTIL_DOUBTED,
+            Fault.Kind.SEEMS_LOST,
+            Fault.Kind.IS_CUT_OFF);
+
     private final Dice dice;
+    private final boolean isEager;
+    private final List<Moment> moments;
     private final int hosts;
     private final List<Fault.Kind> all;
 
-    FaultPlan(Dice dice, int hosts, List<Fault.Kind> all) {
+    FaultPlan(Dice dice, int hosts, List<Fault.Kind> all, boolean isEager) {
+        this.isEager = isEager;
+        this.moments = Stream.of(Moment.values())
+                .filter(moment -> isEager || moment != Moment.DOUBT)
+                .toList();
         this.dice = dice;
         this.hosts = hosts;
         this.all = List.copyOf(all);
@@ -44,6 +56,9 @@ final class FaultPlan {
                     dice.between(0, hosts - 1)));
         }
         addMoves(faults, from, nanos);
+        if (isEager) {
+            addAlarms(faults, from, nanos);
+        }
         faults.sort(Comparator.comparingLong(fault -> fault.when().at()));
         return faults;
     }
@@ -71,11 +86,20 @@ final class FaultPlan {
         }
     }
 
+    /** The primary is out of reach for about as long as it is given, several times in one epoch. */
+    private void addAlarms(List<Fault> faults, long from, long nanos) {
+        for (int i = dice.between(0, 5); i > 0; i--) {
+            Fault.When when = Fault.When.at(from + dice.millis(0, nanos / (double) Dice.MS));
+            faults.add(
+                    new Fault(dice.oneOf(ALARMS), when, dice.millis(500, 3_000), true, dice.between(0, hosts - 1), 0));
+        }
+    }
+
     private Fault.When when(long at, double atMoments) {
         if (!dice.happens(atMoments)) {
             return Fault.When.at(at);
         }
         double longest = dice.happens(0.5) ? 50 : 1_000;
-        return new Fault.When(at, dice.oneOf(MOMENTS), dice.millis(0, longest));
+        return new Fault.When(at, dice.oneOf(moments), dice.millis(0, longest));
     }
 }

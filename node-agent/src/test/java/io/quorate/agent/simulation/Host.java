@@ -21,6 +21,8 @@ final class Host {
     private final boolean isWitness;
     private boolean isOff;
     private boolean isSuspended;
+    private boolean areReportsLost;
+    private long confirmationDelay;
     private long resumedAt = Long.MIN_VALUE / 2;
 
     Host(Member member, World world, Dice dice, double clockRate) {
@@ -77,6 +79,23 @@ final class Host {
     /** It was suspended until a moment ago: its guard may not have had its turn yet. */
     boolean isWakingUp() {
         return isSuspended || world.events().now() - resumedAt < 500 * Dice.MS;
+    }
+
+    boolean areReportsLost() {
+        return areReportsLost;
+    }
+
+    void loseReports(boolean areLost) {
+        areReportsLost = areLost;
+    }
+
+    /** Nanoseconds that the confirmations of its standby are under way, at least. */
+    long confirmationDelay() {
+        return confirmationDelay;
+    }
+
+    void confirmLate(long nanos) {
+        confirmationDelay = nanos;
     }
 
     void startAgent() {

@@ -40,16 +40,18 @@ final class Life {
             long writes,
             long acknowledged,
             long epochs,
+            Overlaps.Count doubts,
             Optional<String> violation) {}
 
     private Life(long seed, Parts parts) {
         this.seed = seed;
         this.dice = new Dice(seed ^ 0x5DEECE66DL);
-        Sort sort = Sort.of(dice.split());
+        Sort drawn = Sort.of(dice.split());
+        Sort sort = parts.isEager() ? drawn.eager() : drawn;
         this.world = new World(seed, sort, parts);
         this.clients = new Clients(world, dice.split());
         this.nemesis = new Nemesis(world);
-        this.plan = new FaultPlan(dice.split(), sort.nodes(), parts.faults());
+        this.plan = new FaultPlan(dice.split(), sort.nodes(), parts.faults(), parts.isEager());
     }
 
     /** With the faults that the seed draws. */
@@ -64,11 +66,11 @@ final class Life {
 
     /** What happened in it, line by line; its agents are the real ones. */
     static String told(long seed, List<Fault> faults) {
-        return told(seed, faults, Parts.REAL.format());
+        return told(seed, faults, Parts.REAL);
     }
 
-    static String told(long seed, List<Fault> faults, int format) {
-        OperationNotes notes = new OperationNotes(format);
+    static String told(long seed, List<Fault> faults, Parts like) {
+        OperationNotes notes = new OperationNotes(like.format(), like.isEager());
         Life life = new Life(seed, notes);
         try (Narrator narrator = new Narrator(life.world, notes)) {
             life.narrator = Optional.of(narrator);
@@ -92,11 +94,15 @@ final class Life {
                 clients.writes(),
                 clients.acknowledged(),
                 world.newest().lastEpoch().number(),
+                world.overlaps().count(),
                 violation);
     }
 
     private void live(Optional<List<Fault>> given) {
         world.hosts().forEach(Host::startAgent);
+        if (world.parts().isEager()) {
+            nemesis.use(world.parts().format());
+        }
         if (!passUntilWhole(FOUNDING)) {
             throw new Violation("the cluster was not founded within 60 s");
         }

@@ -13,6 +13,7 @@ final class Lives {
     private long writes;
     private long acknowledged;
     private long epochs;
+    private Overlaps.Count doubts = new Overlaps.Count(0, 0, 0);
 
     Lives() {
         this(Parts.REAL);
@@ -28,6 +29,10 @@ final class Lives {
         }
     }
 
+    Overlaps.Count doubts() {
+        return doubts;
+    }
+
     private void run(long seed) {
         Life.End end = Life.of(seed, parts);
         lives++;
@@ -35,6 +40,7 @@ final class Lives {
         writes += end.writes();
         acknowledged += end.acknowledged();
         epochs += end.epochs();
+        doubts = doubts.plus(end.doubts());
         if (end.violation().isPresent()) {
             throw new AssertionError(report(Shrinking.of(end, parts)));
         }
@@ -44,7 +50,7 @@ final class Lives {
         String faults = end.faults().stream().map(Fault::toString).collect(Collectors.joining("\n"));
         return "seed " + end.seed() + ": " + end.violation().orElseThrow()
                 + "\n\nthe faults without which it does not happen:\n" + faults
-                + "\n\nwhat happened last:\n" + Life.told(end.seed(), end.faults(), parts.format())
+                + "\n\nwhat happened last:\n" + Life.told(end.seed(), end.faults(), parts)
                 + "\n\nagain, with all faults: mvn -pl node-agent -am test -Dtest=SimulationTest -Dsimulation.seed="
                 + end.seed() + " -Dsimulation.seeds=1 -Dsurefire.failIfNoSpecifiedTests=false";
     }
@@ -59,8 +65,9 @@ final class Lives {
         List<Object> figures =
                 List.of(lives, seconds, lives / seconds * 60, events / seconds, epochs, writes, acknowledged);
         return String.format(
-                Locale.ROOT,
-                "%d lives in %.1f s (%.0f a minute, %.0f events a second), %d epochs, %d writes, %d acknowledged",
-                figures.toArray());
+                        Locale.ROOT,
+                        "%d lives in %.1f s (%.0f a minute, %.0f events a second), %d epochs, %d writes, %d acknowledged",
+                        figures.toArray())
+                + (parts.isEager() ? "; " + doubts : "");
     }
 }

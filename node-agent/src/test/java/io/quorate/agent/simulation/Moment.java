@@ -12,5 +12,6 @@ enum Moment {
     WRITABLE,
     ESTABLISHMENT,
     RECORD,
-    ADMISSION
+    ADMISSION,
+    DOUBT
 }

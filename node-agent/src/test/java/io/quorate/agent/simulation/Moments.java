@@ -1,6 +1,7 @@
 package io.quorate.agent.simulation;
 
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
@@ -38,6 +39,8 @@ final class Moments implements Invariant {
             listener.accept(Moment.GRANT);
         } else if (command instanceof ClusterCommand.ExpireLease) {
             listener.accept(Moment.EXPIRY);
+        } else if (command instanceof DoubtLease) {
+            listener.accept(Moment.DOUBT);
         } else if (command instanceof ClusterCommand.ReleaseLease) {
             listener.accept(Moment.RELEASE);
         } else if (command instanceof ClusterCommand.RenewLease) {

@@ -6,6 +6,7 @@ import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
 import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
+import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
@@ -20,6 +21,7 @@ final class Nemesis {
     private final World world;
     private final List<Host> hosts;
     private final List<Fault> armed = new ArrayList<>();
+    private final List<Runnable> afterDoubt = new ArrayList<>();
     private boolean isOver;
 
     Nemesis(World world) {
@@ -42,6 +44,10 @@ final class Nemesis {
     }
 
     private void come(Moment moment) {
+        if (moment == Moment.DOUBT) {
+            afterDoubt.forEach(end -> after(world.dice().millis(0, 120), end));
+            afterDoubt.clear();
+        }
         for (Fault fault : List.copyOf(armed)) {
             if (fault.when().moment() == moment) {
                 armed.remove(fault);
@@ -78,7 +84,29 @@ final class Nemesis {
             case LEADER_IS_DEPOSED -> world.raft().depose();
             case IS_CUT_OFF, HEARS_NOBODY, IS_HEARD_BY_NOBODY, LINK_IS_CUT, NETWORK_IS_SLOW ->
                 disturbNetwork(fault, host);
+            case IS_CUT_OFF_UNTIL_DOUBTED, SEEMS_LOST, IS_DOUBTED_FOR_NOTHING, REPORTS_ARE_LOST, CONFIRMS_LATE ->
+                alarm(fault, host);
             default -> happenToServer(fault, host);
+        }
+    }
+
+    private void alarm(Fault fault, Host host) {
+        switch (fault.kind()) {
+            case IS_DOUBTED_FOR_NOTHING ->
+                world.newest().lease().ifPresent(lease -> submit(new DoubtLease(lease.epoch(), lease.renewals())));
+            case REPORTS_ARE_LOST -> during(fault, () -> host.loseReports(true), () -> host.loseReports(false));
+            case CONFIRMS_LATE -> during(fault, () -> host.confirmLate(fault.lasts() / 4), () -> host.confirmLate(0));
+            default -> {
+                long longest = fault.lasts() + 1_500 * Dice.MS;
+                disturbNetwork(new Fault(Fault.Kind.IS_CUT_OFF, fault.when(), longest, true, 0, 0), host);
+                afterDoubt.add(world.network()::heal);
+                if (fault.kind() == Fault.Kind.SEEMS_LOST) {
+                    host.agent().ifPresent(agent -> {
+                        agent.process().stop();
+                        after(longest, agent.process()::goOn);
+                    });
+                }
+            }
         }
     }
 
@@ -208,6 +236,8 @@ final class Nemesis {
         for (Host host : hosts) {
             host.resume();
             host.powerOn();
+            host.loseReports(false);
+            host.confirmLate(0);
             host.postgres().goOn();
             host.postgres().streamSlowly(false);
             host.postgres().pauseReplay(false);

@@ -33,7 +33,8 @@ final class NothingAcknowledgedLost implements Invariant {
     }
 
     private void require(SimPostgres server) {
-        if (world.newest().settings().durability() != Durability.ASYNC) {
+        if (world.newest().settings().durability() != Durability.ASYNC
+                && !world.overlaps().isOusted(server)) {
             Wal held = server.disk.wal;
             for (int i = writes.size() - 1; i >= 0; i--) {
                 Wal write = writes.get(i);

@@ -3,8 +3,10 @@ package io.quorate.agent.simulation;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Set;
 
 /** What somebody has read on a primary is there on every later one, unless it was a write whose client had given up waiting. */
@@ -12,6 +14,9 @@ final class NothingSeenLost implements Invariant {
     private final World world;
     private final Set<Wal> cancelled = Collections.newSetFromMap(new IdentityHashMap<>());
     private Wal seen = Wal.EMPTY;
+
+    /** On primaries whose doubted lease has ended: it may be less than others have seen, and must not be lost either. */
+    private final List<Wal> seenLate = new ArrayList<>();
 
     NothingSeenLost(World world) {
         this.world = world;
@@ -28,7 +33,11 @@ final class NothingSeenLost implements Invariant {
         while (cancelled.contains(newest)) {
             newest = newest.first(newest.length() - 1);
         }
-        seen = newest;
+        if (world.overlaps().isOusted(primary)) {
+            seenLate.add(newest);
+        } else {
+            seen = newest;
+        }
     }
 
     @Override
@@ -44,6 +53,13 @@ final class NothingSeenLost implements Invariant {
     }
 
     private void require(SimPostgres server) {
+        if (!world.overlaps().isOusted(server)) {
+            require(server, seen);
+            seenLate.forEach(late -> require(server, late));
+        }
+    }
+
+    private void require(SimPostgres server, Wal seen) {
         boolean isPromised = world.newest().settings().durability() != Durability.ASYNC;
         if (isPromised && !seen.isBeginningOf(server.disk.wal)) {
             throw new Violation(server.node + " is primary and has lost " + seen + " of epoch " + seen.epoch()

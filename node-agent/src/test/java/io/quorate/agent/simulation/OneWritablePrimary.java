@@ -3,7 +3,8 @@ package io.quorate.agent.simulation;
 import java.util.List;
 
 /**
- * At most one server accepts writes. Not promised of a machine that was suspended as a whole, until its guard has had its turn.
+ * At most one server accepts writes. Not promised of a machine that was suspended as a whole, until its guard has had its turn; nor, with eager
+ * failover, of a primary whose doubted lease would not have run out yet: see {@link Overlaps}.
  */
 final class OneWritablePrimary implements Invariant {
     private final World world;
@@ -31,6 +32,6 @@ final class OneWritablePrimary implements Invariant {
 
     private boolean counts(Host host) {
         SimPostgres server = host.postgres();
-        return server.isWritable() && !host.isWakingUp();
+        return server.isWritable() && !host.isWakingUp() && !world.overlaps().mayGoOn(server.node, server.disk.epoch);
     }
 }

@@ -23,6 +23,7 @@ import java.util.function.Supplier;
 /** Writes down what agents do with their servers, so that whoever looks at a server knows why it has changed. Changes nothing. */
 final class OperationNotes implements Parts {
     private final int format;
+    private final boolean isEager;
     private final Map<NodeId, Operation> underWay = new HashMap<>();
     private final Set<NodeId> over = new HashSet<>();
     private final List<Note> notes = new ArrayList<>();
@@ -47,11 +48,17 @@ final class OperationNotes implements Parts {
     record Note(NodeId node, Operation operation, Optional<NodeId> from, Optional<Boolean> isDone) {}
 
     OperationNotes() {
-        this(Parts.REAL.format());
+        this(Parts.REAL.format(), false);
     }
 
-    OperationNotes(int format) {
+    OperationNotes(int format, boolean isEager) {
         this.format = format;
+        this.isEager = isEager;
+    }
+
+    @Override
+    public boolean isEager() {
+        return isEager;
     }
 
     @Override

@@ -43,6 +43,31 @@ interface Parts {
         }
     };
 
+    /** The same in a cluster that is founded with eager failover. */
+    Parts EAGER = new Eager() {};
+
+    /** Everything may go wrong, polite restarts and false alarms too. */
+    interface Eager extends Parts {
+        @Override
+        default boolean isEager() {
+            return true;
+        }
+
+        @Override
+        default List<Fault.Kind> faults() {
+            return List.of(Fault.Kind.values());
+        }
+
+        @Override
+        default int format() {
+            return ClusterState.FORMAT_VERSION;
+        }
+    }
+
+    default boolean isEager() {
+        return false;
+    }
+
     default BootClock leaseTime(Host host) {
         return host.clock();
     }
@@ -112,7 +137,7 @@ interface Parts {
     /** What may go wrong in its lives. */
     default List<Fault.Kind> faults() {
         return Stream.of(Fault.Kind.values())
-                .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED)
+                .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED && !kind.isEager())
                 .toList();
     }
 

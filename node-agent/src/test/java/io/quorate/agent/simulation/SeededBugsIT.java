@@ -15,6 +15,16 @@ class SeededBugsIT {
     @ParameterizedTest
     @EnumSource
     void a_bug_is_convicted(SeededBug bug) {
+        convict(bug);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_bug_of_eager_failover_is_convicted(EagerBug bug) {
+        convict(bug);
+    }
+
+    private static void convict(Parts bug) {
         for (long seed = 1; seed <= MOST_SEEDS; seed++) {
             Optional<String> violation = Life.of(seed, bug).violation();
             if (violation.isPresent()) {

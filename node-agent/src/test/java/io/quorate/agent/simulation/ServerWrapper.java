@@ -3,6 +3,7 @@ package io.quorate.agent.simulation;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
@@ -15,6 +16,7 @@ import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -24,6 +26,11 @@ class ServerWrapper implements PostgresServer {
 
     ServerWrapper(PostgresServer real) {
         this.real = real;
+    }
+
+    @Override
+    public Optional<DoubtSteps> doubtSteps() {
+        return real.doubtSteps();
     }
 
     @Override

@@ -62,7 +62,7 @@ final class SimAgent {
                 world.founding(),
                 log,
                 parts.proposals(host, log::route),
-                parts.server(host, port),
+                parts.server(host, new SimDoubtSteps(port, host.postgres(), world, threads)),
                 new SimProcesses(host.postgres()),
                 clock,
                 parts.guard(host, host.guard()),
@@ -152,6 +152,9 @@ final class SimAgent {
     }
 
     private void send() {
+        if (host.areReportsLost()) {
+            return;
+        }
         status.ifPresent(
                 own -> world.hosts().stream().filter(other -> other != host).forEach(other -> send(own, other)));
     }

@@ -103,6 +103,11 @@ final class SimPostgres {
         postmaster = Optional.empty();
         admitsClients = false;
         streams.clear();
+        endSessions();
+    }
+
+    /** Who waited gets no answer. */
+    void endSessions() {
         List<Commit> lost = List.copyOf(waiting);
         waiting.clear();
         lost.forEach(commit -> commit.end().accept(false));
@@ -425,6 +430,16 @@ final class SimPostgres {
         boolean isEnough =
                 enough >= waitsFor.acknowledgements() || world.parts().isNobodyWaitedFor();
         return disk.flushed >= record.length() && isEnough;
+    }
+
+    /** Enough standbys are pointed at it, in the name of its epoch, to confirm whatever it writes: only the network may be in the way. */
+    boolean couldAcknowledge() {
+        long pointed = world.others(node).stream()
+                .filter(standby -> waitsFor.standbys().contains(standby.node))
+                .filter(standby ->
+                        standby.upstream.equals(Optional.of(node)) && standby.tag.equals(Optional.of(disk.epoch)))
+                .count();
+        return isWritable() && pointed >= waitsFor.acknowledgements();
     }
 
     /** A client gives up waiting for standbys: its write is there, seen by all, and nobody vouches for it. */

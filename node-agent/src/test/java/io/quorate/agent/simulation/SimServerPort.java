@@ -126,7 +126,7 @@ final class SimServerPort implements PostgresServer {
             if (server.upstream().equals(Optional.of(upstream.node())) && disk.epoch.equals(upstream.epoch())) {
                 disk.promise = disk.promise.readableAs(upstream.epoch());
             }
-            if (!disk.promise.allows(upstream.epoch())) {
+            if (!disk.promise.allows(upstream)) {
                 return ActionResult.failed("follow: epoch " + disk.promise + " was promised");
             }
             server.follow(upstream.node(), upstream.epoch(), Optional.of(upstream.epoch()));
@@ -289,7 +289,7 @@ final class SimServerPort implements PostgresServer {
     }
 
     private ActionResult<Void> rewound(Upstream from) {
-        if (!disk.promise.allows(from.epoch())) {
+        if (!disk.promise.allows(from)) {
             return ActionResult.failed("rewind: epoch " + disk.promise + " was promised");
         }
         Optional<Wal> theirs = source(from).map(source -> source.disk.flushedWal());

@@ -1,5 +1,7 @@
 package io.quorate.agent.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -20,5 +22,17 @@ class SimulationIT {
         Lives lives = new Lives(Parts.POLITE);
         lives.run(Seeds.first(20_000), COUNT / 3);
         System.out.println(lives);
+    }
+
+    @Test
+    void no_promise_is_broken_with_eager_failover() {
+        Lives lives = new Lives(Parts.EAGER);
+        lives.run(Seeds.first(30_000), COUNT / 3);
+        System.out.println(lives);
+
+        assertThat(lives.doubts().granted()).as("doubts that ended in a grant").isPositive();
+        assertThat(lives.doubts().withPromises())
+                .as("doubts that a renewal ended after a promise")
+                .isPositive();
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Many lives, over hours and in several runs: {@code -Dsimulation.record=FILE} notes each thousand, and the next run goes on after the
  * last one that this commit has there. {@code -Dsimulation.minutes=M} says when to stop, {@code -Dsimulation.seed=S} where the first run
- * begins.
+ * begins. With {@code -Dsimulation.eager=true} the clusters have eager failover; such lives need a file of their own.
  */
 @ExtendWith(Quiet.class)
 @EnabledIfSystemProperty(named = "simulation.record", matches = ".+")
@@ -58,7 +58,7 @@ class SimulationRangesIT {
         List<Long> broken = new ArrayList<>();
         for (long seed = first; seed < first + CHUNK; seed++) {
             try {
-                new Lives().run(seed, 1);
+                new Lives(Boolean.getBoolean("simulation.eager") ? Parts.EAGER : Parts.REAL).run(seed, 1);
             } catch (AssertionError violation) {
                 broken.add(seed);
                 violations.add(String.valueOf(violation.getMessage()));

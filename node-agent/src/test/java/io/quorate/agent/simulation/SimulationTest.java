@@ -36,6 +36,13 @@ class SimulationTest {
     }
 
     @Test
+    void no_promise_is_broken_with_eager_failover() {
+        Lives lives = new Lives(Parts.EAGER);
+        lives.run(Seeds.first(0), Math.max(1, COUNT / 10));
+        System.out.println(lives);
+    }
+
+    @Test
     void a_life_can_be_told_and_is_the_same_when_it_is_told() {
         Life.End silent = Life.of(7, Parts.REAL);
 

@@ -20,6 +20,19 @@ record Sort(int nodes, boolean hasWitness, List<Integer> priorities, ClusterSett
         priorities = List.copyOf(priorities);
     }
 
+    /** The same with eager failover, which async does not allow. */
+    Sort eager() {
+        ClusterSettings eager = new ClusterSettings(
+                settings.leaseDuration(),
+                settings.leaseMargin(),
+                settings.renewalInterval(),
+                settings.durability() == Durability.ASYNC ? Durability.QUORUM : settings.durability(),
+                settings.acknowledgements(),
+                settings.maxLagOnFailoverBytes(),
+                true);
+        return new Sort(nodes, hasWitness, priorities, eager, machines);
+    }
+
     /** As somebody has it who sets nothing. */
     static Sort usual(int nodes) {
         return new Sort(

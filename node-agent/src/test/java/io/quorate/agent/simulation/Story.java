@@ -34,7 +34,8 @@ final class Story {
 
     private Story(StoryScript script) {
         this.script = script;
-        world = new World(script.seed(), Sort.usual(script.nodes()), notes);
+        Sort sort = Sort.usual(script.nodes());
+        world = new World(script.seed(), script.isEager() ? sort.eager() : sort, notes);
         telling = new Telling(world.events());
         onlooker = new Onlooker(world, telling, notes);
         deeds = new StoryDeeds(world, telling, notes);
@@ -82,6 +83,9 @@ final class Story {
     }
 
     private void found() {
+        if (script.isEager()) {
+            new Nemesis(world).use(ClusterState.FORMAT_VERSION);
+        }
         world.hosts().forEach(Host::startAgent);
         if (!pass(FOUNDING, () -> Life.isWhole(world))) {
             throw new Violation("the cluster was not founded within 60 s");

@@ -11,11 +11,18 @@ import java.util.regex.Pattern;
  * What a story begins with and what happens in it. Each line of its text is a key, two spaces or more, and a value.
  *
  * @param isEmpty the disks are empty when it begins; otherwise the cluster is whole
+ * @param isEager the cluster has eager failover
  * @param clients beside which node each is; empty: it reaches all
  * @param claims what has to be told, so that nobody rewrites a story into another one
  */
 record StoryScript(
-        int nodes, long seed, boolean isEmpty, List<Optional<NodeId>> clients, List<Step> steps, List<String> claims) {
+        int nodes,
+        long seed,
+        boolean isEmpty,
+        boolean isEager,
+        List<Optional<NodeId>> clients,
+        List<Step> steps,
+        List<String> claims) {
     private static final Pattern TIME = Pattern.compile("(\\d+(?:\\.\\d+)?) s(?: after \"(.+)\")?");
     private static final Pattern BESIDE = Pattern.compile("one beside (n\\d)");
 
@@ -35,7 +42,8 @@ record StoryScript(
     static StoryScript parse(String text) {
         Lines lines = new Lines();
         text.lines().filter(line -> !line.isBlank()).forEach(lines::take);
-        return new StoryScript(lines.nodes, lines.seed, lines.isEmpty, lines.clients, lines.steps, lines.claims);
+        return new StoryScript(
+                lines.nodes, lines.seed, lines.isEmpty, lines.isEager, lines.clients, lines.steps, lines.claims);
     }
 
     /** Until the last deed whose time is known before. */
@@ -52,6 +60,7 @@ record StoryScript(
         private int nodes = 3;
         private long seed = 1;
         private boolean isEmpty;
+        private boolean isEager;
         private final List<Optional<NodeId>> clients = new ArrayList<>();
         private final List<Step> steps = new ArrayList<>();
         private final List<String> claims = new ArrayList<>();
@@ -75,11 +84,13 @@ record StoryScript(
                 case "nodes" -> nodes = Integer.parseInt(value);
                 case "seed" -> seed = Long.parseLong(value);
                 case "disks" -> disks(value);
+                case "failover" -> failover(value);
                 case "client" -> client(value);
                 case "must tell" -> claims.add(value);
                 default ->
-                    throw new IllegalArgumentException("'" + line + "': '" + key
-                            + "' is none of nodes, seed, disks, client, must tell, 0 s, 0.5 s after \"what was told\"");
+                    throw new IllegalArgumentException(
+                            "'" + line + "': '" + key
+                                    + "' is none of nodes, seed, disks, failover, client, must tell, 0 s, 0.5 s after \"what was told\"");
             }
         }
 
@@ -88,6 +99,13 @@ record StoryScript(
                 throw new IllegalArgumentException("disks '" + value + "': allowed is 'empty', or no such line");
             }
             isEmpty = true;
+        }
+
+        private void failover(String value) {
+            if (!value.equals("eager")) {
+                throw new IllegalArgumentException("failover '" + value + "': allowed is 'eager', or no such line");
+            }
+            isEager = true;
         }
 
         private void client(String value) {

@@ -65,6 +65,8 @@ final class WalStream {
     }
 
     private void send(Runnable arrival) {
+        lastArrival =
+                Math.max(lastArrival, world.events().now() + world.host(standby).confirmationDelay());
         lastArrival = world.network().sendInOrder(lastArrival, standby, primary.node, () -> {
             if (primary.postmaster().equals(server)) {
                 primary.life().after(0, arrival);

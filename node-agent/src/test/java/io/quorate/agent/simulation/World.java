@@ -25,6 +25,7 @@ final class World {
     private final Parts parts;
     private final FoundCluster founding;
     private final Map<NodeId, Host> hosts = new TreeMap<>();
+    private final Overlaps overlaps = new Overlaps(this);
     private final Checks check;
     private final Map<NodeId, Long> hangingSince = new TreeMap<>();
     private long number = 1;
@@ -73,6 +74,10 @@ final class World {
 
     Checks check() {
         return check;
+    }
+
+    Overlaps overlaps() {
+        return overlaps;
     }
 
     Dice dice() {

@@ -1,0 +1,85 @@
+package io.quorate.agent.simulation;
+
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SyncSet;
+import io.quorate.consensus.model.WalPosition;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** As {@link SeededBug}, with eager failover. What the state machine judges cannot be got wrong from here: the model has those mistakes. */
+enum EagerBug implements Parts.Eager {
+    /** In a later doubt a standby tells the position of an earlier one. */
+    OLD_PROMISE_COUNTS_AGAIN {
+        @Override
+        public PostgresServer server(Host host, PostgresServer real) {
+            Map<Epoch, ActionResult<WalPosition>> told = new HashMap<>();
+            return new ServerWrapper(real) {
+                @Override
+                public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
+                    ActionResult<WalPosition> cut = real.cutReceiver(promised, deadline);
+                    return isInDoubt(host) && cut instanceof ActionResult.Done<WalPosition>
+                            ? told.computeIfAbsent(promised, first -> cut)
+                            : cut;
+                }
+            };
+        }
+    },
+
+    /** A standby goes back to the holder a moment after it has promised, whatever the log says. */
+    PROMISE_TAKEN_BACK_EARLY {
+        @Override
+        public PostgresServer server(Host host, PostgresServer real) {
+            return new ServerWrapper(real) {
+                @Override
+                public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
+                    SimPostgres server = host.postgres();
+                    Optional<NodeId> holder = server.upstream().filter(any -> isInDoubt(host));
+                    ActionResult<WalPosition> cut = real.cutReceiver(promised, deadline);
+                    holder.ifPresent(node -> server.life().after(100 * Dice.MS, () -> goBack(server, node, promised)));
+                    return cut;
+                }
+            };
+        }
+    },
+
+    /** Clients that were kept out get in again before the standbys have confirmed the commits that were waiting. */
+    LET_IN_AGAIN_UNCONFIRMED {
+        @Override
+        public PostgresServer server(Host host, PostgresServer real) {
+            return new ServerWrapper(real) {
+                @Override
+                public ActionResult<Lsn> applySync(Epoch epoch, SyncSet set, Duration deadline) {
+                    boolean isKeptOut = !host.postgres().admitsClients()
+                            && host.postgres().waitsFor().equals(set)
+                            && host.raft().applied().state().established().isPresent();
+                    ActionResult<Lsn> applied = real.applySync(epoch, set, deadline);
+                    return isKeptOut && applied instanceof ActionResult.Done<Lsn>
+                            ? ActionResult.done(new Lsn(0))
+                            : applied;
+                }
+            };
+        }
+
+        @Override
+        public List<Fault.Kind> faults() {
+            return List.of(Fault.Kind.STREAMS_SLOWLY, Fault.Kind.STREAMS_SLOWLY, Fault.Kind.HOST_LOSES_POWER);
+        }
+    };
+
+    private static boolean isInDoubt(Host host) {
+        return host.raft().applied().state().doubtedAt().isPresent();
+    }
+
+    private static void goBack(SimPostgres server, NodeId holder, Epoch epoch) {
+        if (server.upstream().isEmpty() && server.disk.epoch.equals(epoch)) {
+            server.follow(holder, epoch, Optional.of(epoch));
+        }
+    }
+}

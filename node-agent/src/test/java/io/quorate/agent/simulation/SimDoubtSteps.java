@@ -1,0 +1,58 @@
+package io.quorate.agent.simulation;
+
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.DoubtSteps;
+import io.quorate.agent.postgres.ReceiverPromise;
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.consensus.model.Epoch;
+import java.time.Duration;
+import java.util.Optional;
+
+/** A {@link SimServerPort} with what eager failover needs besides. */
+final class SimDoubtSteps extends ServerWrapper implements DoubtSteps {
+    private static final long STEP = 5 * Dice.MS;
+
+    private final SimPostgres server;
+    private final World world;
+    private final SimThreads threads;
+
+    SimDoubtSteps(SimServerPort port, SimPostgres server, World world, SimThreads threads) {
+        super(port);
+        this.server = server;
+        this.world = world;
+        this.threads = threads;
+    }
+
+    @Override
+    public Optional<DoubtSteps> doubtSteps() {
+        return Optional.of(this);
+    }
+
+    @Override
+    public boolean answers(Upstream primary, Duration limit) {
+        SimPostgres asked = world.host(primary.node()).postgres();
+        boolean answers = asked.isRunning()
+                && asked.life().isRunning()
+                && world.network().isOpenBothWays(server.node, asked.node);
+        threads.pause(answers ? STEP : limit.toNanos());
+        return answers;
+    }
+
+    @Override
+    public ActionResult<Void> promise(Epoch doubted, long renewals) {
+        threads.pause(STEP);
+        server.disk.promise = server.disk.promise.raisedTo(ReceiverPromise.inDoubt(doubted, renewals));
+        return ActionResult.done();
+    }
+
+    @Override
+    public ActionResult<Void> refuseClients(Duration deadline) {
+        threads.pause(STEP);
+        if (!server.isRunning() || server.isHung()) {
+            return ActionResult.failed("keep clients out: " + server);
+        }
+        server.refuseClients();
+        server.endSessions();
+        return ActionResult.done();
+    }
+}
