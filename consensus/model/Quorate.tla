@@ -43,8 +43,22 @@ CONSTANTS           \* The parts of the protocol. Each broken variant lacks one.
     FreshProof,     \* what is in force is proven anew when a listed standby begins another life
     GranteeLives    \* the last grantee counts for the life of its data directory that it was chosen for
 
+CONSTANTS           \* Eager failover.
+    Eager,          \* a lease may be doubted, and the next one granted before it has run out
+    Replies         \* a confirmation may arrive long after its standby has promised
+
+CONSTANTS           \* Its parts. Each of its broken variants lacks one.
+    Numbers,        \* a promise counts in the doubt that it was given in, and in no other
+    Bound,          \* it binds until a renewal has ended that doubt
+    JudgedNow,      \* V and q are those of the grant, not those of the doubt
+    AloneCounts,    \* no promises of standbys are enough against a holder that is alone
+    HolderOnly,     \* only who holds the lease in the log changes the record
+    HolderSilent,   \* the holder of a doubted lease promises nothing
+    UsualOnly       \* a lease that lasts longer than usual is not doubted
+
 VARIABLES           \* What the log has recorded.
-    lease,          \* None, or holder, epoch, the life it was chosen for, renewed or not, how long it lasts
+    lease,          \* None, or holder, epoch, the life it was chosen for, renewed or not, how long it lasts,
+                    \* and None or the doubt about it
     lastEpoch,      \* the last one granted
     grantee,        \* to whom that was granted, and for which life
     rec             \* of the last established epoch: holder and its life, V, q, revision
@@ -66,6 +80,11 @@ VARIABLES           \* Time and agents.
     expiring,       \* an ExpireLease is on its way, and nothing has overtaken it
     frozen          \* agents that stand still
 
+VARIABLES           \* Eager failover. Without it they never change.
+    void,           \* whose last promise was given in a doubt that a renewal has ended
+    late,           \* what a standby has confirmed before it promised, and to which epoch
+    overlap         \* steps of time since a doubted lease was ended by a grant
+
 VARIABLES           \* Nobody in the cluster knows these.
     acked,          \* the WAL up to the last record whose write was acknowledged or seen
     ackEpoch,       \* in which epoch that was
@@ -75,7 +94,8 @@ logged == <<lease, lastEpoch, grantee, rec>>
 disks == <<wal, life, promised, report>>
 time == <<left, silence, renewal, expiring, frozen>>
 ghosts == <<acked, ackEpoch>>
-View == <<logged, disks, server, time, ghosts>>
+eager == <<void, late, overlap>>
+View == <<logged, disks, server, time, ghosts, eager>>
 vars == <<View, step>>
 
 -----------------------------------------------------------------------------
@@ -109,13 +129,14 @@ LastOf(x) == x[Len(x)]
 
 IsPrimary(n) == server[n] # None
 HoldsLease(n) == lease # None /\ lease.holder = n
+IsDoubted == lease # None /\ lease.doubt # None
 HoldsEpoch(n) == HoldsLease(n) /\ IsPrimary(n) /\ server[n].epoch = lease.epoch
 IsRecorded(p) == IsPrimary(p) /\ rec.holder = p /\ rec.epoch = server[p].epoch
 
 \* Printed once by each worker: what has been reached, for who doubts that a green run has seen anything.
 Reached(register, what) ==
     IF TLCGet(register) = 0 THEN PrintT(<<"reached", what>>) /\ TLCSet(register, 1) ELSE TRUE
-ASSUME \A register \in 1..15 : TLCSet(register, 0)
+ASSUME \A register \in 1..20 : TLCSet(register, 0)
 
 Says(words) == step' = words
 
@@ -133,23 +154,29 @@ Holds(n, p, position) == Streams(n, p) /\ Len(wal[n]) >= position
 
 \* Each walsender lists itself by the set that it has read, and counts all listed by its own k. While a
 \* change is under way, each may have read any of the sets that may be in force.
-Releases(p, position) ==
+ReleasesBy(p, confirming) ==
     \/ Nobody \in server[p].inForce
     \/ \E read \in [Others(p) -> server[p].inForce] :
-          LET listed == {n \in Others(p) : n \in read[n].s /\ Holds(n, p, position)}
+          LET listed == {n \in Others(p) : n \in read[n].s /\ n \in confirming}
           IN \E n \in listed : Cardinality(listed) >= read[n].k
+
+Releases(p, position) == ReleasesBy(p, {n \in Others(p) :
+    Holds(n, p, position) \/ (late[n].epoch = server[p].epoch /\ position <= late[n].end)})
+
+\* Whatever it were to write now.
+CouldAcknowledge(p) == IsPrimary(p) /\ server[p].open /\ ReleasesBy(p, {n \in Others(p) : Streams(n, p)})
 
 Write(p) ==
     /\ IsPrimary(p) /\ server[p].open /\ Len(wal[p]) < MaxWal
     /\ wal' = [wal EXCEPT ![p] = Append(@, server[p].epoch)]
     /\ Says(<<p, "writes record", Len(wal[p]) + 1, "in epoch", server[p].epoch>>)
-    /\ UNCHANGED <<logged, life, promised, report, server, time, ghosts>>
+    /\ UNCHANGED <<logged, life, promised, report, server, time, ghosts, eager>>
 
 Receive(n, p) ==
     /\ Streams(n, p) /\ Len(wal[n]) < Len(wal[p])
     /\ wal' = [wal EXCEPT ![n] = Append(@, wal[p][Len(@) + 1])]
     /\ Says(<<n, "receives record", Len(wal[n]) + 1, "from", p>>)
-    /\ UNCHANGED <<logged, life, promised, report, server, time, ghosts>>
+    /\ UNCHANGED <<logged, life, promised, report, server, time, ghosts, eager>>
 
 Acknowledge(p) ==
     /\ IsPrimary(p) /\ server[p].open
@@ -164,38 +191,45 @@ Acknowledge(p) ==
           /\ IF server[p].epoch = 3 THEN Reached(2, "a write is acknowledged in epoch 3") ELSE TRUE
           /\ IF IsRecorded(p) /\ rec.revision > 1
              THEN Reached(3, "a write is acknowledged after a change of the set") ELSE TRUE
+          /\ IF Replies /\ server[p].epoch < lastEpoch /\ ~CouldAcknowledge(p)
+             THEN Reached(16, "a late confirmation releases a commit after the next grant") ELSE TRUE
           /\ IF Nobody \in server[p].inForce THEN Reached(4, "a write is acknowledged alone") ELSE TRUE
           /\ IF \E n \in Others(p) : life[n] > 1 /\ n \in server[p].set.s /\ Holds(n, p, position)
              THEN Reached(5, "a write is acknowledged by a data directory in its second life") ELSE TRUE
-    /\ UNCHANGED <<logged, disks, server, time>>
+    /\ UNCHANGED <<logged, disks, server, time, eager>>
 
 \* It crashes, or its agent ends it. Its next start is in recovery, behind the standing fence.
 EndServer(n) ==
     /\ IsPrimary(n)
     /\ server' = [server EXCEPT ![n] = None]
     /\ Says(<<"the server of", n, "ends, and comes up read-only">>)
-    /\ UNCHANGED <<logged, disks, time, ghosts>>
+    /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
 -----------------------------------------------------------------------------
 (* The election *)
 
 \* First it stops to receive, for good; then it reports how far it came.
 Promise(n) ==
-    /\ lease = None /\ lastEpoch < MaxEpoch
+    /\ lease = None \/ (IsDoubted /\ (HolderSilent => ~HoldsLease(n)))
+    /\ lastEpoch < MaxEpoch
     /\ ~IsPrimary(n) /\ ~frozen[n]
     /\ IF report[n] = None THEN TRUE ELSE report[n].life # life[n]
     /\ report' = [report EXCEPT ![n] = [life |-> life[n], epoch |-> LastOf(wal[n]), end |-> Len(wal[n])]]
     /\ promised' = IF Promises THEN [promised EXCEPT ![n] = lastEpoch + 1] ELSE promised
     /\ Says(<<n, "promises epoch", lastEpoch + 1, "and reports that its WAL ends at", Len(wal[n])>>)
-    /\ UNCHANGED <<logged, wal, life, server, time, ghosts>>
+    /\ void' = void \ {n}
+    /\ LET replies == {[epoch |-> server[p].epoch, end |-> Len(wal[n])] : p \in {o \in Nodes : Streams(n, o)}}
+       IN \E reply \in IF Replies /\ replies # {} THEN replies ELSE {late[n]} : late' = [late EXCEPT ![n] = reply]
+    /\ UNCHANGED <<logged, wal, life, server, time, ghosts, overlap>>
 
 \* Positions compare by the epoch of their WAL, then by its length.
 IsBehind(one, other) == one.epoch < other.epoch \/ (one.epoch = other.epoch /\ one.end < other.end)
 
 SatisfyRecord(nodes) ==
-    \/ rec.holder \in nodes /\ Same(report[rec.holder].life, rec.life)
-    \/ /\ rec.v # {}
-       /\ Cardinality({m \in rec.v : m[1] \in nodes /\ Same(report[m[1]].life, m[2])}) >= rec.q
+    LET by == IF IsDoubted /\ ~JudgedNow THEN lease.doubt ELSE rec
+    IN \/ rec.holder \in nodes /\ Same(report[rec.holder].life, rec.life)
+       \/ /\ by.v # {} \/ (IsDoubted /\ ~AloneCounts)
+          /\ Cardinality({m \in by.v : m[1] \in nodes /\ Same(report[m[1]].life, m[2])}) >= by.q
 
 \* It had everything when it was chosen, and nothing was acknowledged since. Once its epoch is
 \* established, the record speaks of it.
@@ -214,10 +248,11 @@ IsElectable(n) ==
         /\ \A m \in nodes : ~IsBehind(report[n], report[m])
 
 Grant(n) ==
-    /\ lease = None /\ lastEpoch < MaxEpoch
+    /\ lease = None \/ IsDoubted
+    /\ lastEpoch < MaxEpoch
     /\ IsElectable(n)
     /\ lease' = [holder |-> n, epoch |-> lastEpoch + 1, life |-> report[n].life, renewed |-> ~Timed,
-                  lasts |-> Duration]
+                  lasts |-> Duration, doubt |-> None]
     /\ lastEpoch' = lastEpoch + 1
     /\ grantee' = [holder |-> n, life |-> report[n].life]
     /\ report' = [m \in Nodes |-> None]
@@ -226,8 +261,49 @@ Grant(n) ==
        THEN Reached(6, "the holder of the last established epoch is elected again") ELSE TRUE
     /\ IF ~SatisfyRecord(Reporting)
        THEN Reached(13, "a grant rests on the last grantee alone") ELSE TRUE
+    /\ IF IsDoubted THEN Reached(17, "an epoch is granted while another lease runs") ELSE TRUE
+    /\ expiring' = FALSE
+    /\ overlap' = IF IsDoubted /\ Timed THEN 0 ELSE overlap
     /\ Says(<<"epoch", lastEpoch + 1, "is granted to", n>>)
-    /\ UNCHANGED <<rec, wal, life, promised, server, left, renewal, expiring, frozen, ghosts>>
+    /\ UNCHANGED <<rec, wal, life, promised, server, left, renewal, frozen, ghosts, void, late>>
+
+-----------------------------------------------------------------------------
+(* Eager failover: an election while somebody holds the lease *)
+
+\* At any moment, also when the holder is well: no clock has a say. Only the variant that judges by the
+\* record of this moment looks into the doubt.
+Doubt ==
+    /\ Eager /\ lease # None /\ ~IsDoubted /\ lastEpoch < MaxEpoch
+    /\ rec.epoch = lease.epoch /\ rec.v # {}
+    /\ UsualOnly => lease.lasts = Duration
+    /\ lease' = [lease EXCEPT !.doubt = IF JudgedNow THEN [v |-> {}, q |-> 0] ELSE [v |-> rec.v, q |-> rec.q]]
+    /\ Says(<<"the lease of", lease.holder, "is doubted">>)
+    /\ UNCHANGED <<lastEpoch, grantee, rec, disks, server, time, ghosts, eager>>
+
+\* Promises name the renewals of their doubt: they count neither after the next one, nor in a vacancy.
+DropsPromises == report' = IF IsDoubted /\ Numbers THEN [n \in Nodes |-> None] ELSE report
+
+EndsDoubt ==
+    /\ DropsPromises
+    /\ void' = IF IsDoubted THEN void \cup Reporting ELSE void
+
+\* A renewal, where there is no time.
+Return ==
+    /\ ~Timed /\ IsDoubted
+    /\ lease' = [lease EXCEPT !.doubt = None]
+    /\ EndsDoubt
+    /\ Says(<<"a renewal of", lease.holder, "ends the doubt">>)
+    /\ UNCHANGED <<lastEpoch, grantee, rec, wal, life, promised, server, time, ghosts, late, overlap>>
+
+\* When the standby's own log shows that renewal: at any time after it, or never.
+TakeBack(n) ==
+    /\ n \in void \/ (~Bound /\ IsDoubted /\ promised[n] > lastEpoch)
+    /\ ~IsPrimary(n) /\ ~frozen[n]
+    /\ promised' = [promised EXCEPT ![n] = @ - 1]
+    /\ void' = void \ {n}
+    /\ Reached(18, "a promise binds no more")
+    /\ Says(<<n, "takes its promise of epoch", promised[n], "back">>)
+    /\ UNCHANGED <<logged, wal, life, report, server, time, ghosts, late, overlap>>
 
 -----------------------------------------------------------------------------
 (* The new primary *)
@@ -257,18 +333,19 @@ Promote(n) ==
           /\ Says(IF set = Blocked
                   THEN <<n, "is promoted in epoch", lease.epoch, "and acknowledges nothing">>
                   ELSE <<n, "is promoted in epoch", lease.epoch, "and waits for", set.k, "of", set.s>>)
-    /\ UNCHANGED <<lease, lastEpoch, grantee, life, promised, report, time, ghosts>>
+    /\ UNCHANGED <<lease, lastEpoch, grantee, life, promised, report, time, ghosts, eager>>
 
-\* In an established epoch. Without time also an agent that has not heard that its lease is gone, as
-\* long as it has not promised a later epoch itself.
+\* In an established epoch. Without time, or until its deadline after a doubt, also an agent that has not
+\* heard that its lease is gone, as long as it has not promised a later epoch itself.
 Restart(n) ==
     /\ rec.holder = n /\ life[n] = rec.life
     /\ \/ MayPromote(n) /\ lease.epoch = rec.epoch
-       \/ ~Timed /\ ~IsPrimary(n) /\ promised[n] <= rec.epoch /\ Len(wal[n]) < MaxWal
+       \/ /\ ~Timed \/ (Eager /\ ~frozen[n] /\ left[n] > Lateness)
+          /\ ~IsPrimary(n) /\ promised[n] <= rec.epoch /\ Len(wal[n]) < MaxWal
     /\ Begin(n, rec.epoch, IF rec.v = {} THEN Blocked ELSE [s |-> Members, k |-> ReliedOn])
     /\ Reached(7, "a primary is restarted in place")
     /\ Says(<<n, "is restarted in place in epoch", rec.epoch>>)
-    /\ UNCHANGED <<logged, life, promised, report, time, ghosts>>
+    /\ UNCHANGED <<logged, life, promised, report, time, ghosts, eager>>
 
 \* Of these, in the lives that are meant, so many have all that was written before the set was in force.
 AreConfirming(p, members, k) ==
@@ -280,13 +357,13 @@ Establish(p) ==
     /\ AreConfirming(p, InLives(server[p].set.s), server[p].set.k)
     /\ rec' = RecordOf(p, lease.epoch, server[p].set)
     /\ Says(<<"epoch", lease.epoch, "is established by", p, "with", server[p].set.k, "of", server[p].set.s>>)
-    /\ UNCHANGED <<lease, lastEpoch, grantee, disks, server, time, ghosts>>
+    /\ UNCHANGED <<lease, lastEpoch, grantee, disks, server, time, ghosts, eager>>
 
 EstablishAlone(p) ==
     /\ ~Strict /\ HoldsEpoch(p) /\ ~frozen[p] /\ rec.epoch < lease.epoch
     /\ rec' = RecordOf(p, lease.epoch, Nobody)
     /\ Says(<<"epoch", lease.epoch, "is established by", p, "alone">>)
-    /\ UNCHANGED <<lease, lastEpoch, grantee, disks, server, time, ghosts>>
+    /\ UNCHANGED <<lease, lastEpoch, grantee, disks, server, time, ghosts, eager>>
 
 IsWithin(set) ==
     rec.v = {} \/ (set.s \subseteq Members /\ set.k >= ReliedOn)
@@ -299,7 +376,7 @@ Admit(p) ==
     /\ server' = [server EXCEPT ![p].open = TRUE]
     /\ acked' = wal[p] /\ ackEpoch' = server[p].epoch
     /\ Says(<<p, "lets clients in">>)
-    /\ UNCHANGED <<logged, disks, time>>
+    /\ UNCHANGED <<logged, disks, time, eager>>
 
 -----------------------------------------------------------------------------
 (* Its standbys: whom PostgreSQL waits for, and what is recorded of it *)
@@ -312,7 +389,7 @@ ChangeSet(p) ==
           /\ WithinRecord => IsWithin(set)
           /\ server' = [server EXCEPT ![p].set = set, ![p].inForce = @ \cup {set}, ![p].sure = FALSE]
           /\ Says(<<p, "tells PostgreSQL to wait for", set.k, "of", set.s>>)
-    /\ UNCHANGED <<logged, disks, time, ghosts>>
+    /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
 \* A new connection shows it, older walsenders have ended, the checkpointer has seen it. Whatever an
 \* older set let pass lies before the end of the WAL now.
@@ -320,19 +397,20 @@ SeeSetInForce(p) ==
     /\ IsPrimary(p) /\ ~server[p].sure /\ ~frozen[p]
     /\ server' = [server EXCEPT ![p].inForce = {server[p].set}, ![p].sure = TRUE, ![p].since = Len(wal[p])]
     /\ Says(<<p, "has proven that no other set is in force">>)
-    /\ UNCHANGED <<logged, disks, time, ghosts>>
+    /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
 \* A command of the holder of a live lease; refused by a log that does not find the law kept.
 Rewrite(p, members, q) ==
     LET law(v, promises) ==
         v = {} \/ server[p].set.s = {}
           \/ server[p].set.k + promises > Cardinality(server[p].set.s \cup {m[1] : m \in v})
-    IN /\ HoldsEpoch(p) /\ IsRecorded(p) /\ ~frozen[p] /\ rec.revision < MaxRevision
+    IN /\ HolderOnly => HoldsEpoch(p)
+       /\ IsRecorded(p) /\ ~frozen[p] /\ rec.revision < MaxRevision
        /\ WithinRecord => law(rec.v, rec.q) /\ law(members, q)
        /\ \A old \in rec.v, new \in members : old[1] = new[1] => Same(old[2], new[2])
        /\ <<members, q>> # <<rec.v, rec.q>>
        /\ rec' = [rec EXCEPT !.v = members, !.q = q, !.revision = @ + 1]
-       /\ UNCHANGED <<lease, lastEpoch, grantee, disks, server, time, ghosts>>
+       /\ UNCHANGED <<lease, lastEpoch, grantee, disks, server, time, ghosts, eager>>
 
 \* More members, and as many promises more: whatever is enough now was enough before.
 Widen(p) ==
@@ -373,7 +451,7 @@ Begins(n, content) ==
           IF m = n THEN None
           ELSE IF IsPrimary(m) /\ n \in server[m].set.s /\ FreshProof
                THEN [server[m] EXCEPT !.sure = FALSE] ELSE server[m]]
-    /\ UNCHANGED <<logged, promised, report, time, ghosts>>
+    /\ UNCHANGED <<logged, promised, report, time, ghosts, eager>>
 
 \* Lost with all that was in it; somebody puts a copy of another node's in its place.
 Replace(n, source) ==
@@ -407,7 +485,7 @@ StartByHand(n) ==
     /\ IF \E m \in Nodes : m # n /\ IsPrimary(m)
        THEN Reached(10, "a server is started by hand beside a primary") ELSE TRUE
     /\ Says(<<n, "is started by hand">>)
-    /\ UNCHANGED <<logged, disks, time, ghosts>>
+    /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
 -----------------------------------------------------------------------------
 (* Time: how a lease goes on, and how it ends *)
@@ -421,8 +499,9 @@ Tick ==
     /\ left' = [n \in Nodes |-> IF left[n] > 0 THEN left[n] - 1 ELSE 0]
     /\ silence' = IF lease = None THEN 0 ELSE Smaller(silence + 1, lease.lasts)
     /\ renewal' = IF renewal = None THEN None ELSE [renewal EXCEPT !.age = Smaller(@ + 1, renewal.lasts)]
+    /\ overlap' = Smaller(overlap + 1, Duration)
     /\ Says(<<"time passes">>)
-    /\ UNCHANGED <<logged, disks, server, expiring, frozen, ghosts>>
+    /\ UNCHANGED <<logged, disks, server, expiring, frozen, ghosts, void, late>>
 
 \* The clock is read before the command is sent. From then on the lease may end by the new count.
 SendRenewal(n, lasts) ==
@@ -431,12 +510,14 @@ SendRenewal(n, lasts) ==
     /\ left' = IF Binding THEN [left EXCEPT ![n] = Smaller(@, lasts - Margin + Lateness)] ELSE left
     /\ IF left' # left THEN Reached(15, "a renewal takes a later deadline away") ELSE TRUE
     /\ Says(<<n, "sends a renewal for", lasts>>)
-    /\ UNCHANGED <<logged, disks, server, silence, expiring, frozen, ghosts>>
+    /\ UNCHANGED <<logged, disks, server, silence, expiring, frozen, ghosts, eager>>
 
 ApplyRenewal ==
     /\ renewal # None /\ ~renewal.applied
     /\ IF HoldsLease(renewal.by) /\ lease.epoch = renewal.epoch
-       THEN /\ lease' = [lease EXCEPT !.renewed = TRUE, !.lasts = renewal.lasts]
+       THEN /\ lease' = [lease EXCEPT !.renewed = TRUE, !.lasts = renewal.lasts, !.doubt = None]
+            /\ EndsDoubt
+            /\ IF IsDoubted THEN Reached(19, "a renewal ends a doubt") ELSE TRUE
             /\ renewal' = [renewal EXCEPT !.applied = TRUE]
             /\ silence' = 0
             /\ expiring' = (expiring /\ ~CountRenewals)
@@ -444,8 +525,8 @@ ApplyRenewal ==
             /\ Says(<<"the renewal of", renewal.by, "is applied">>)
        ELSE /\ renewal' = None
             /\ Says(<<"the renewal of", renewal.by, "is refused">>)
-            /\ UNCHANGED <<lease, silence, expiring>>
-    /\ UNCHANGED <<lastEpoch, grantee, rec, disks, server, left, frozen, ghosts>>
+            /\ UNCHANGED <<lease, silence, expiring, report, void>>
+    /\ UNCHANGED <<lastEpoch, grantee, rec, wal, life, promised, server, left, frozen, ghosts, late, overlap>>
 
 \* Only the answer extends anything: guard first, then the holder's own clock.
 AnswerRenewal ==
@@ -454,13 +535,13 @@ AnswerRenewal ==
        IN left' = [left EXCEPT ![renewal.by] = IF until > @ THEN until ELSE @]
     /\ renewal' = None
     /\ Says(<<renewal.by, "hears that its renewal was applied">>)
-    /\ UNCHANGED <<logged, disks, server, silence, expiring, frozen, ghosts>>
+    /\ UNCHANGED <<logged, disks, server, silence, expiring, frozen, ghosts, eager>>
 
 LoseAnswer ==
     /\ renewal # None /\ renewal.applied
     /\ renewal' = None
     /\ Says(<<renewal.by, "never hears of its renewal">>)
-    /\ UNCHANGED <<logged, disks, server, left, silence, expiring, frozen, ghosts>>
+    /\ UNCHANGED <<logged, disks, server, left, silence, expiring, frozen, ghosts, eager>>
 
 \* A grant that was never renewed is worth nothing, and need not be waited for.
 ProposeExpiry ==
@@ -468,14 +549,16 @@ ProposeExpiry ==
     /\ silence >= lease.lasts \/ ~lease.renewed
     /\ expiring' = TRUE
     /\ Says(<<"the coordinator proposes that epoch", lease.epoch, "has run out">>)
-    /\ UNCHANGED <<logged, disks, server, left, silence, renewal, frozen, ghosts>>
+    /\ UNCHANGED <<logged, disks, server, left, silence, renewal, frozen, ghosts, eager>>
 
 Expire ==
     /\ lease # None /\ lastEpoch < MaxEpoch
     /\ Timed => expiring
     /\ lease' = None /\ expiring' = FALSE /\ silence' = 0
     /\ Says(<<"the lease of", lease.holder, "expires">>)
-    /\ UNCHANGED <<lastEpoch, grantee, rec, disks, server, left, renewal, frozen, ghosts>>
+    /\ DropsPromises
+    /\ IF IsDoubted THEN Reached(20, "a doubted lease runs out") ELSE TRUE
+    /\ UNCHANGED <<lastEpoch, grantee, rec, wal, life, promised, server, left, renewal, frozen, ghosts, eager>>
 
 \* By a holder whose server has ended; no renewal of it can count after that.
 Release(n) ==
@@ -484,20 +567,21 @@ Release(n) ==
     /\ left' = [left EXCEPT ![n] = 0]
     /\ renewal' = IF renewal # None /\ renewal.by = n THEN None ELSE renewal
     /\ Says(<<n, "releases its lease">>)
-    /\ UNCHANGED <<lastEpoch, grantee, rec, disks, server, frozen, ghosts>>
+    /\ DropsPromises
+    /\ UNCHANGED <<lastEpoch, grantee, rec, wal, life, promised, server, frozen, ghosts, eager>>
 
 \* The agent's process alone: server and guard go on.
 Freeze(n) ==
     /\ ~frozen[n] /\ Cardinality({m \in Nodes : frozen[m]}) < MaxFrozen
     /\ frozen' = [frozen EXCEPT ![n] = TRUE]
     /\ Says(<<"the agent of", n, "freezes">>)
-    /\ UNCHANGED <<logged, disks, server, left, silence, renewal, expiring, ghosts>>
+    /\ UNCHANGED <<logged, disks, server, left, silence, renewal, expiring, ghosts, eager>>
 
 Thaw(n) ==
     /\ frozen[n]
     /\ frozen' = [frozen EXCEPT ![n] = FALSE]
     /\ Says(<<"the agent of", n, "goes on">>)
-    /\ UNCHANGED <<logged, disks, server, left, silence, renewal, expiring, ghosts>>
+    /\ UNCHANGED <<logged, disks, server, left, silence, renewal, expiring, ghosts, eager>>
 
 -----------------------------------------------------------------------------
 (* All of it *)
@@ -510,7 +594,8 @@ Init ==
            /\ wal = [n \in Nodes |-> <<1>>]
            /\ promised = [n \in Nodes |-> 1]
            /\ report = [n \in Nodes |-> None]
-           /\ lease = [holder |-> First, epoch |-> 1, life |-> 1, renewed |-> TRUE, lasts |-> Duration]
+           /\ lease = [holder |-> First, epoch |-> 1, life |-> 1, renewed |-> TRUE, lasts |-> Duration,
+                       doubt |-> None]
            /\ lastEpoch = 1 /\ grantee = [holder |-> First, life |-> 1]
            /\ rec = [epoch |-> 1, holder |-> First, life |-> 1, v |-> {<<n, 1>> : n \in set.s},
                      q |-> Promised(set.s, set.k), revision |-> 1]
@@ -519,6 +604,7 @@ Init ==
            /\ left = [n \in Nodes |-> IF n = First /\ Timed THEN Duration - Margin + Lateness ELSE 0]
            /\ silence = 0 /\ renewal = None /\ expiring = FALSE
            /\ frozen = [n \in Nodes |-> FALSE]
+           /\ void = {} /\ late = [n \in Nodes |-> [epoch |-> 0, end |-> 0]] /\ overlap = Duration
            /\ acked = <<1>> /\ ackEpoch = 1
            /\ step = <<First, "is primary in epoch 1, with", set.k, "of", set.s>>
 
@@ -534,6 +620,8 @@ Next ==
     \/ Tick \/ ApplyRenewal \/ AnswerRenewal \/ LoseAnswer \/ ProposeExpiry
     \/ \E n \in Nodes, lasts \in {Duration, Longest} : SendRenewal(n, lasts)
     \/ \E n \in Nodes : Release(n) \/ Freeze(n) \/ Thaw(n)
+    \/ Doubt \/ Return
+    \/ \E n \in Nodes : TakeBack(n)
 
 Spec == Init /\ [][Next]_vars
 
@@ -554,13 +642,19 @@ TypesFit ==
 \* S1. Rests on time, so it is asked only where there is time.
 AtMostOneWritable == \A p, o \in Nodes : IsPrimary(p) /\ IsPrimary(o) => p = o
 
+\* What S1 says with eager failover: this, which needs no time,
+AtMostOneAcknowledging == \A p, o \in Nodes : CouldAcknowledge(p) /\ CouldAcknowledge(o) => p = o
+
+\* and this: two are writable for no longer than a usual lease after the grant that ended a doubted one.
+OthersEndInTime == overlap = Duration => AtMostOneWritable
+
 \* S2: what was acknowledged is in every primary of the same epoch or a later one.
 NoAcknowledgedWriteIsLost ==
     \A p \in Nodes : IsPrimary(p) /\ server[p].epoch >= ackEpoch => IsPrefix(acked, wal[p])
 
 \* Stronger than "has not acknowledged": it could not, whatever were written.
 NoAcknowledgementAfterALaterEpoch ==
-    \A p \in Nodes : IsPrimary(p) /\ server[p].open /\ server[p].epoch < ackEpoch => ~Releases(p, 1)
+    \A p \in Nodes : IsPrimary(p) /\ server[p].epoch < ackEpoch => ~CouldAcknowledge(p)
 
 \* S3.
 OneHolderPerEpoch ==
@@ -587,6 +681,9 @@ AcknowledgedSetsIntersect ==
         IN able # {} =>
             \A set \in able :
                 set.k + rec.q > Cardinality(UNION {any.s : any \in able} \cup Members)
+
+\* For stories in which no lease runs out (an action constraint).
+NoLeaseEnds == lease' # None
 
 \* S3, of the log's steps.
 EpochsGrow == [][lastEpoch' >= lastEpoch /\ rec'.epoch >= rec.epoch /\ ackEpoch' >= ackEpoch]_View

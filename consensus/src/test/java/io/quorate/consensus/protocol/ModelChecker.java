@@ -16,6 +16,8 @@ import tlc2.TLC;
  * @param limit for one run
  */
 record ModelChecker(Path model, Path scratch, Duration limit) {
+    /** For a run that looks at every state. */
+    static final int WORKERS = Integer.getInteger("model.workers", 2);
 
     /**
      * @param config relative to the model's directory

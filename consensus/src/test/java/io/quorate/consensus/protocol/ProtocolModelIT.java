@@ -144,7 +144,7 @@ class ProtocolModelIT {
     @ParameterizedTest
     @MethodSource("configurations")
     void the_protocol_keeps_its_promises(String config) throws IOException, InterruptedException {
-        Verdict verdict = check(config, 2);
+        Verdict verdict = check(config, ModelChecker.WORKERS);
         assertThat(verdict.violated()).as(verdict.trace().story()).isEmpty();
         assertThat(verdict.isWhole()).as(String.join("\n", verdict.output())).isTrue();
         assertThat(verdict.reached()).containsAll(SMALL.getOrDefault(config, Set.of()));
@@ -158,7 +158,7 @@ class ProtocolModelIT {
         String invariant = requireNonNull(BROKEN.get(variant));
         assertThat(verdict.violated()).as(String.join("\n", verdict.output())).contains(invariant);
 
-        String story = lacking(variant) + "\n" + invariant + " is violated:\n\n"
+        String story = lacking(MODEL.resolve("broken/" + variant + ".cfg")) + "\n" + invariant + " is violated:\n\n"
                 + verdict.trace().story();
         Path golden = MODEL.resolve("traces").resolve(variant + ".txt");
         if (REWRITES_TRACES) {
@@ -206,7 +206,7 @@ class ProtocolModelIT {
         for (String variant : BROKEN.keySet()) {
             Map<String, String> constants = constants("broken/" + variant + ".cfg");
             boolean lacksMargin = number(constants, "Margin") <= number(constants, "Lateness");
-            constants.keySet().removeAll(Set.of("Timed", "Strict"));
+            constants.keySet().removeAll(Set.of("Timed", "Strict", "Eager", "Replies"));
             long lacking = constants.values().stream().filter("FALSE"::equals).count();
             assertThat(lacking + (lacksMargin ? 1 : 0)).as(variant).isEqualTo(1);
         }
@@ -220,14 +220,14 @@ class ProtocolModelIT {
     }
 
     /** The comment at the beginning of the configuration. */
-    private static String lacking(String variant) throws IOException {
-        return Files.readAllLines(MODEL.resolve("broken").resolve(variant + ".cfg")).stream()
+    static String lacking(Path variant) throws IOException {
+        return Files.readAllLines(variant).stream()
                 .filter(line -> line.startsWith("\\* "))
                 .map(line -> line.substring(3))
                 .collect(Collectors.joining("\n"));
     }
 
-    private static Map<String, String> constants(String config) throws IOException {
+    static Map<String, String> constants(String config) throws IOException {
         Map<String, String> constants = new TreeMap<>();
         for (String line : Files.readAllLines(MODEL.resolve(config))) {
             for (String assignment : List.of(line.strip().split("  ", -1))) {
