@@ -74,6 +74,7 @@ final class FollowerRules {
                     "the server refuses the agent, and was last told to stream from another node than the primary: point it there",
                     facts -> facts.server() == Server.REFUSING
                             && facts.is(Fact.PRIMARY_RECORDED)
+                            && !facts.is(Fact.DOUBTED)
                             && facts.receiver() == Receiver.ELSEWHERE,
                     NodeAction.FOLLOW),
             new NodeRule(

@@ -108,7 +108,7 @@ final class FactSpace {
                     visitor.accept(with(Renewal.NOT_DUE, Receiver.CUT, Lineage.NOT_TOLD, facts));
                 }
             }
-            if (standing != Standing.OTHERS || server != Server.STANDBY) {
+            if (standing != Standing.OTHERS || (server != Server.STANDBY && server != Server.REFUSING)) {
                 return;
             }
             FactSet beside = FactSet.of(Fact.PRIMARY_RECORDED, Fact.FENCE_STANDS);
