@@ -6,6 +6,7 @@ import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SyncReplication;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -88,6 +89,15 @@ final class Overlaps implements Invariant {
             if (server.isWritable() && server.disk.epoch.equals(each.epoch()) && server.couldAcknowledge()) {
                 throw new Violation(each.node() + " could acknowledge writes after the next grant: " + server);
             }
+        }
+    }
+
+    /** A commit whose session was ended is visible. */
+    @Override
+    public void admitted(SimPostgres server) {
+        boolean isAlone = world.newest().sync().filter(SyncReplication::isAlone).isPresent();
+        if (server.abandoned().isPresent() && !isAlone && !isOusted(server)) {
+            throw new Violation(server.node + " lets clients see a write that no standby has confirmed: " + server);
         }
     }
 

@@ -47,6 +47,9 @@ final class SimPostgres {
     private final Map<NodeId, WalStream> streams = new TreeMap<>();
     private final List<Commit> waiting = new ArrayList<>();
 
+    /** The last write whose session was ended while it waited, until a standby has confirmed it. */
+    private Optional<Wal> abandoned = Optional.empty();
+
     SimPostgres(NodeId node, World world, Dice dice) {
         this.node = node;
         this.world = world;
@@ -104,12 +107,14 @@ final class SimPostgres {
         admitsClients = false;
         streams.clear();
         endSessions();
+        abandoned = Optional.empty();
     }
 
     /** Who waited gets no answer. */
     void endSessions() {
         List<Commit> lost = List.copyOf(waiting);
         waiting.clear();
+        lost.forEach(commit -> abandoned = Optional.of(commit.record()));
         lost.forEach(commit -> commit.end().accept(false));
     }
 
@@ -323,7 +328,13 @@ final class SimPostgres {
 
     /** A standby has told how far it is. */
     void hears() {
+        abandoned = abandoned.filter(write ->
+                streams.values().stream().noneMatch(standby -> standby.flushed().orElse(0) >= write.length()));
         acknowledge();
+    }
+
+    Optional<Wal> abandoned() {
+        return abandoned;
     }
 
     /** Those that are connected, as far as it knows. */

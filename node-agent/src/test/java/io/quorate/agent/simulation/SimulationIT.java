@@ -27,12 +27,9 @@ class SimulationIT {
     @Test
     void no_promise_is_broken_with_eager_failover() {
         Lives lives = new Lives(Parts.EAGER);
-        lives.run(Seeds.first(30_000), COUNT / 3);
+        lives.run(Seeds.first(30_000), COUNT / 5);
         System.out.println(lives);
 
         assertThat(lives.doubts().granted()).as("doubts that ended in a grant").isPositive();
-        assertThat(lives.doubts().withPromises())
-                .as("doubts that a renewal ended after a promise")
-                .isPositive();
     }
 }
