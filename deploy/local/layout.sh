@@ -91,6 +91,7 @@ record_cluster() {
         printf '%s\n' "$cluster_file_title" "nodes=$nodes" "witness=$witness" "priorities=$priorities"
         printf '%s\n' "port_base=$port_base" "owner=$owner" "adopted=$adopted"
         printf '%s\n' "binaries=$binaries" "java_home=$java_home"
+        [[ -z ${eager:-} ]] || printf '%s\n' "eager=$eager"
     } >"$dir/$cluster_file.new"
     mv "$dir/$cluster_file.new" "$dir/$cluster_file"
 }
@@ -185,6 +186,7 @@ YAML
         peer_yaml "$each"
     done
     printf 'listen:\n  http: 127.0.0.1:%s\n' "$(http_port "$1")"
+    [[ -z ${eager:-} ]] || printf 'eager_failover: true\n'
     if is_witness "$1"; then
         printf 'kind: witness\n'
         return

@@ -156,6 +156,12 @@ acknowledgements: 1
 # Unit: size (kB, MB, GB, TB). Default: 16MB.
 max_lag_on_failover: 16MB
 
+# Replace a primary whose host is lost or cut off after a silence of 1 s, without waiting for its lease to run out. Nothing acknowledged
+# is lost. But until its lease would have ended the old primary may answer reads that are out of date, and take writes that are never
+# acknowledged. Not with durability async. It counts when the cluster is founded, and cannot be changed afterwards.
+# Unit: true or false. Default: false.
+eager_failover: false
+
 # The replicated log.
 raft:
   # Followers elect a new Raft leader after a silence between min and max. An election must end within 3 s, which the lease

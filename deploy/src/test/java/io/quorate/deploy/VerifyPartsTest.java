@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Which parts {@code verify --all} runs; Maven, git and what they look at are stand-ins. */
 class VerifyPartsTest {
     /** With one larger model. */
-    private static final int PARTS = 16;
+    private static final int PARTS = 17;
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -29,7 +29,7 @@ class VerifyPartsTest {
             git() { if [[ $3 == status ]]; then printf %s "$differences"; else echo "$checked_out"; fi; }
             timed_maven() {
                 echo "$*" >>ran
-                [[ ! -e fails || $* != *SimulationRangesIT* ]] || return "$(cat fails)"
+                [[ ! -e fails || $* != *simulated-lives.tsv* ]] || return "$(cat fails)"
             }
             tools='JDK 17'
             project_root=$PWD

@@ -13,12 +13,17 @@ import java.util.stream.IntStream;
  * @param nodes how many there are, the witness included
  * @param hasWitness the last of them is one
  * @param priorities of those data nodes that are to have another one than by default
+ * @param isEager it is founded with eager failover
  */
-record ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> priorities) {
+record ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> priorities, boolean isEager) {
     static final ClusterShape TWO_AND_A_WITNESS = new ClusterShape(3, true, Map.of());
 
     ClusterShape {
         priorities = Map.copyOf(priorities);
+    }
+
+    ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> priorities) {
+        this(nodes, hasWitness, priorities, false);
     }
 
     /** Nodes with data only, all alike. */
@@ -43,6 +48,9 @@ record ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> prioriti
         List<String> options = new ArrayList<>(List.of("--nodes=" + nodes));
         if (hasWitness) {
             options.add("--witness");
+        }
+        if (isEager) {
+            options.add("--eager-failover");
         }
         new TreeMap<>(priorities).forEach((name, priority) -> options.add("--priority=" + name + "=" + priority));
         return options;

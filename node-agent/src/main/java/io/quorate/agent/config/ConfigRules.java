@@ -111,6 +111,12 @@ final class ConfigRules {
                     "is " + asked.get() + " with durability strict, and peers has " + standbys
                             + " standbys at most: allowed is as many as there are standbys (or durability quorum)");
         }
+        if (values.find(Schema.EAGER_FAILOVER).orElse(false)
+                && values.find(Schema.DURABILITY).equals(Optional.of(Durability.ASYNC))) {
+            values.complain(
+                    Schema.EAGER_FAILOVER,
+                    "is true with durability async, where only the lease keeps the old primary from acknowledging: allowed is false (or durability quorum or strict)");
+        }
     }
 
     private void postgres() {

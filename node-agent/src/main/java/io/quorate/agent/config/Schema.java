@@ -75,6 +75,7 @@ final class Schema {
     static final Setting<Integer> ACKNOWLEDGEMENTS =
             Setting.defaulted("acknowledgements", Format.integer(1, ClusterSettings.MOST_ACKNOWLEDGEMENTS), "1");
     static final Setting<Long> MAX_LAG_ON_FAILOVER = Setting.defaulted("max_lag_on_failover", Format.size(0), "16MB");
+    static final Setting<Boolean> EAGER_FAILOVER = Setting.defaulted("eager_failover", Format.SWITCH, "false");
 
     /** Followers notice a dead leader after up to twice the timeout; the lease counts on an election within 3 s. */
     static final Duration LONGEST_ELECTION_TIMEOUT = Duration.ofMillis(1200);
@@ -120,6 +121,7 @@ final class Schema {
             DURABILITY,
             ACKNOWLEDGEMENTS,
             MAX_LAG_ON_FAILOVER,
+            EAGER_FAILOVER,
             RAFT_ELECTION_TIMEOUT_MIN,
             RAFT_ELECTION_TIMEOUT_MAX,
             RAFT_MIN_FREE_SPACE,

@@ -16,6 +16,7 @@ public final class SharedSettings {
             Schema.DURABILITY,
             Schema.ACKNOWLEDGEMENTS,
             Schema.MAX_LAG_ON_FAILOVER,
+            Schema.EAGER_FAILOVER,
             Schema.RAFT_ELECTION_TIMEOUT_MIN,
             Schema.RAFT_ELECTION_TIMEOUT_MAX,
             Schema.STATUS_INTERVAL,
@@ -35,6 +36,7 @@ public final class SharedSettings {
         values.put(Schema.DURABILITY, cluster.durability());
         values.put(Schema.ACKNOWLEDGEMENTS, cluster.acknowledgements());
         values.put(Schema.MAX_LAG_ON_FAILOVER, cluster.maxLagOnFailoverBytes());
+        values.put(Schema.EAGER_FAILOVER, cluster.eagerFailover());
         values.put(Schema.RAFT_ELECTION_TIMEOUT_MIN, config.raft().electionTimeoutMin());
         values.put(Schema.RAFT_ELECTION_TIMEOUT_MAX, config.raft().electionTimeoutMax());
         values.put(Schema.STATUS_INTERVAL, config.statusInterval());

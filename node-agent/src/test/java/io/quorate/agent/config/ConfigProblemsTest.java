@@ -248,6 +248,15 @@ class ConfigProblemsTest {
     }
 
     @Test
+    void eager_failover_is_refused_where_commits_wait_for_nobody() {
+        assertThat(text.replace("cluster:", "durability: async\neager_failover: true\ncluster:")
+                        .problems())
+                .singleElement()
+                .asString()
+                .contains("eager_failover: is true with durability async", "allowed is false");
+    }
+
+    @Test
     void peers_are_read_as_strictly_as_the_rest() {
         assertThat(text.replace(
                                 "{name: node-c, raft: \"127.0.0.3:7400\"",

@@ -1,0 +1,121 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Real nodes with eager failover. Their lease is so long that nothing which happens here can be its end, also on a busy machine. */
+@Tag("slow")
+class EagerFailoverIT {
+    private static final Duration LEASE = Duration.ofSeconds(30);
+    private static final ClusterShape SHAPE = new ClusterShape(3, false, Map.of(), true);
+
+    private final FigureTable figures = new FigureTable();
+
+    @AfterEach
+    void tell_the_figures() {
+        System.out.print(figures.text());
+    }
+
+    @Test
+    void a_lost_host_is_replaced_before_its_lease_has_run_out_and_streams_again() throws IOException, SQLException {
+        try (LocalCluster cluster = found()) {
+            Incident incident = settled(cluster);
+            try (InsertLoad load = incident.load()) {
+                incident.awaitRows("rows", load);
+                cluster.crash(incident.primary(), "host");
+                incident.awaitSuccessor(load);
+                Duration rejoin = incident.start(incident.primary());
+
+                assertReplaced(incident, incident.report("host killed", load, rejoin));
+            }
+        }
+    }
+
+    @Test
+    void a_primary_that_wakes_up_in_the_doubt_goes_on_and_one_that_wakes_up_after_the_grant_is_a_standby()
+            throws IOException, SQLException {
+        try (LocalCluster cluster = found()) {
+            raiseFalseAlarm(settled(cluster));
+
+            Incident incident = settled(cluster);
+            try (InsertLoad load = incident.load();
+                    InsertLoad loyal = InsertLoad.start(cluster.jdbcUrlOf(incident.primary(), LEASE))) {
+                incident.awaitRows("rows", loyal);
+                cluster.succeed("freeze", incident.primary(), "host");
+                incident.awaitSuccessor(load);
+                long thawed = System.nanoTime();
+                cluster.succeed("thaw", incident.primary());
+                Duration rejoin = incident.awaitStreaming(incident.primary(), thawed);
+
+                assertReplaced(incident, incident.report("host frozen", List.of(load, loyal), rejoin));
+            }
+        }
+    }
+
+    /** One standby cannot write its promise, so the doubt stays open until the primary is back. */
+    private static void raiseFalseAlarm(Incident incident) throws IOException, SQLException {
+        LocalCluster cluster = incident.cluster();
+        long postmaster = cluster.processes(incident.primary()).postmaster();
+        String promising = incident.standbys().get(0);
+        Path blocked = promise(cluster, incident.standbys().get(1));
+        Files.deleteIfExists(blocked);
+        Files.createDirectory(blocked);
+        try (InsertLoad load = incident.load()) {
+            incident.awaitRows("rows", load);
+            cluster.succeed("freeze", incident.primary(), "host");
+            Path promise = promise(cluster, promising);
+            cluster.awaitThat(
+                    promising + " has promised in a doubt",
+                    LEASE,
+                    () -> Files.exists(promise) && Files.readString(promise).contains("renewals"));
+            cluster.succeed("thaw", incident.primary());
+            cluster.awaitThat(
+                    promising + " follows again",
+                    LEASE,
+                    () -> cluster.run("clusterctl", "events").stdout().contains("a renewal has ended the doubt"));
+            Files.delete(blocked);
+            incident.awaitRows("rows after the false alarm", load);
+
+            assertThat(incident.report("false alarm", load, Duration.ZERO).epoch())
+                    .isEqualTo(incident.before().epoch());
+            assertThat(cluster.processes(incident.primary()).postmaster()).isEqualTo(postmaster);
+        }
+    }
+
+    private static Path promise(LocalCluster cluster, String node) {
+        return cluster.node(node).resolve("state/postgres/promise");
+    }
+
+    private static LocalCluster found() throws IOException {
+        return LocalCluster.in(
+                ClusterPlace.ofOne(SHAPE.nodes()), SHAPE, Map.of("QUORATE_LEASE_DURATION", LEASE.toSeconds() + "s"));
+    }
+
+    /** The log is not led from the primary's host, whose loss would add an election. */
+    private Incident settled(LocalCluster cluster) {
+        cluster.await(
+                "a standby coordinates",
+                LocalCluster.STANDS,
+                now -> now.isWhole(2) && !now.primary().equals(Optional.of(now.coordinator())));
+        return Incident.in(cluster, figures);
+    }
+
+    private static void assertReplaced(Incident incident, Figure figure) {
+        assertThat(figure.epoch())
+                .as("one epoch, also after the rejoin")
+                .isEqualTo(incident.before().epoch() + 1);
+        incident.assertLastReason("the lease of " + incident.primary() + " was doubted");
+        figure.assertGapBelow(LEASE.minusSeconds(5));
+    }
+}
