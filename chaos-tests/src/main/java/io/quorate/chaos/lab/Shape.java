@@ -44,6 +44,16 @@ public record Shape(int dataNodes, boolean hasWitness, int clients, boolean uses
         return new Shape(dataNodes, hasWitness, clients, usesNames, more);
     }
 
+    /** Whether this run has its clusters founded with eager failover: {@code -Dchaos.eager=true}. */
+    public static boolean isEagerAsked() {
+        return Boolean.getBoolean("chaos.eager");
+    }
+
+    /** The same with eager failover, unless its durability does not allow that. */
+    public Shape eager() {
+        return "async".equals(settings.get("QUORATE_DURABILITY")) ? this : with("QUORATE_EAGER_FAILOVER", "true");
+    }
+
     /** Whether the time of day of its hosts can be made wrong. */
     public boolean hasFalseClocks() {
         return settings.containsKey(PRELOADED);

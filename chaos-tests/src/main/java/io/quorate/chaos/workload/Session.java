@@ -3,6 +3,7 @@ package io.quorate.chaos.workload;
 import io.quorate.chaos.history.Operation;
 import io.quorate.chaos.history.Outcome;
 import io.quorate.chaos.history.Stamp;
+import io.quorate.chaos.lab.Shape;
 import io.quorate.chaos.outcome.Classification;
 import io.quorate.chaos.outcome.OutcomeClassifier;
 import io.quorate.chaos.outcome.Phase;
@@ -71,6 +72,10 @@ final class Session implements AutoCloseable {
             Operation found = operation.accept(sql);
             Stamp stamp = reader.isPresent() ? reader.get() : sql.stamp();
             boolean isWrite = found.isWrite();
+            if (Shape.isEagerAsked() && !isWrite && stamp.isPrimary()) {
+                // A primary that has been replaced may answer for some seconds more, and cannot commit this.
+                sql.emitMessage();
+            }
             phase = Phase.COMMIT_SENT;
             open.commit();
             Classification classification = OutcomeClassifier.ofSuccess(isWrite, sql.warnings());

@@ -65,6 +65,13 @@ final class Sql implements Operation.Handler<Operation> {
         }
     }
 
+    /** Has the COMMIT of a transaction that only reads wait for the standbys, as that of a write does. */
+    void emitMessage() throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("SELECT pg_logical_emit_message(true, 'quorate', '')");
+        }
+    }
+
     /** Of its statements and of the connection, which has that of the COMMIT. */
     @Nullable
     SQLWarning warnings() throws SQLException {

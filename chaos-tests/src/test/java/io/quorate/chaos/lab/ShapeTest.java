@@ -34,4 +34,12 @@ class ShapeTest {
                 .contains("{name: n3, raft: \"198.18.0.3:7400\", api: \"198.18.0.3:7401\"}")
                 .doesNotContain("data: ");
     }
+
+    @Test
+    void eager_failover_is_set_where_the_durability_allows_it() {
+        Shape async = Shape.THREE.with("QUORATE_DURABILITY", "async");
+
+        assertThat(Shape.THREE.eager().settings()).containsEntry("QUORATE_EAGER_FAILOVER", "true");
+        assertThat(async.eager()).isEqualTo(async);
+    }
 }

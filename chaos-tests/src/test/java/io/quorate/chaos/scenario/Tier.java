@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Tier implements AutoCloseable {
     private static final Path LABS = Path.of("target/lab");
-    private static final Path REPORTS = Path.of("target/chaos");
+    private static final Path REPORTS = Path.of(Shape.isEagerAsked() ? "target/chaos-eager" : "target/chaos");
 
     private final List<Path> results = new ArrayList<>();
     private @Nullable Lab lab;
@@ -50,7 +50,7 @@ final class Tier implements AutoCloseable {
 
     /** A run with its report, whatever its verdict. */
     Run run(Plan plan) {
-        Lab lab = lab(plan.shape());
+        Lab lab = lab(Shape.isEagerAsked() ? plan.shape().eager() : plan.shape());
         ScenarioRun.Remains remains = new ScenarioRun(lab, plan, REPORTS).run();
         Set<String> hosts = lab.hosts().stream().map(Host::name).collect(Collectors.toSet());
         List<CheckResult> verdicts = Judgement.of(remains, hosts);
