@@ -55,14 +55,17 @@ public final class NodeStatusCodec {
         status.admitsClients().ifPresent(message::setAdmitsClients);
         status.takesTls().ifPresent(message::setTakesTls);
         status.archived().map(ModelCodec::toProto).ifPresent(message::setArchived);
-        status.cut()
-                .ifPresent(cut -> message.setCutPosition(ModelCodec.toProto(cut.position()))
-                        .setCutAfterEpoch(cut.afterEpoch().number()));
-        status.cut().flatMap(CutPosition::renewals).ifPresent(message::setCutRenewals);
+        status.cut().ifPresent(cut -> encode(cut, message));
         status.missedEpoch().map(Epoch::number).ifPresent(message::setMissedEpoch);
         status.leaseReport().ifPresent(report -> message.setLeaseFigures(LeaseReportCodec.encode(report)));
         status.leaseRemaining().ifPresent(left -> message.setLeaseRemainingMs(Math.max(0, left.toMillis())));
         return message.build();
+    }
+
+    private static void encode(CutPosition cut, io.quorate.proto.v1.NodeStatus.Builder message) {
+        message.setCutPosition(ModelCodec.toProto(cut.position()))
+                .setCutAfterEpoch(cut.afterEpoch().number());
+        cut.renewals().ifPresent(message::setCutRenewals);
     }
 
     private static void encode(Remarks remarks, io.quorate.proto.v1.NodeStatus.Builder message) {

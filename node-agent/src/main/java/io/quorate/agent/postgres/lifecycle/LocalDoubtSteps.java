@@ -7,7 +7,7 @@ import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.entry.PostmasterQuestion;
+import io.quorate.agent.postgres.entry.RemoteProbe;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +22,7 @@ public final class LocalDoubtSteps implements DoubtSteps {
 
     @Override
     public boolean answers(Upstream primary, Duration limit) {
-        return PostmasterQuestion.isAnswered(primary.host(), primary.port(), limit);
+        return RemoteProbe.isAnswered(primary.host(), primary.port(), limit);
     }
 
     @Override

@@ -13,12 +13,12 @@ import org.slf4j.LoggerFactory;
  * Asks another node's postmaster for one byte, as {@link ClientProbe} asks the own one. The question is whether it offers GSSAPI encryption
  * (manual, section 55.2.11): a server with TLS would log an error for each client that asks for that and leaves.
  */
-public final class PostmasterQuestion {
-    private static final Logger LOG = LoggerFactory.getLogger(PostmasterQuestion.class);
+public final class RemoteProbe {
+    private static final Logger LOG = LoggerFactory.getLogger(RemoteProbe.class);
     private static final int LENGTH = 8;
     private static final int GSS_REQUEST = 80877104;
 
-    private PostmasterQuestion() {}
+    private RemoteProbe() {}
 
     /** Any answer counts, also a refusal. A connection that is only accepted does not: the kernel does that for a process that stands still. */
     public static boolean isAnswered(String host, int port, Duration limit) {
