@@ -74,6 +74,7 @@ final class FollowerRules {
                     "the server refuses the agent, and was last told to stream from another node than the primary: point it there",
                     facts -> facts.server() == Server.REFUSING
                             && facts.is(Fact.PRIMARY_RECORDED)
+                            && !facts.is(Fact.DOUBTED)
                             && facts.receiver() == Receiver.ELSEWHERE,
                     NodeAction.FOLLOW),
             new NodeRule(
@@ -86,6 +87,16 @@ final class FollowerRules {
                     "nobody holds the lease: stop receiving, and read the position for the choice",
                     facts -> facts.standing() == Standing.VACANT && !facts.is(Fact.CUT_KNOWN),
                     NodeAction.CUT_RECEIVER),
+            new NodeRule(
+                    "N66",
+                    "the lease is doubted, and this node misses its holder too: stop receiving, and read the position for the choice",
+                    facts -> facts.is(Fact.DOUBTED) && facts.is(Fact.MISSES_PRIMARY) && !facts.is(Fact.CUT_KNOWN),
+                    NodeAction.CUT_RECEIVER),
+            new NodeRule(
+                    "N67",
+                    "the lease is doubted: wait for what comes of it",
+                    facts -> facts.is(Fact.DOUBTED),
+                    NodeAction.WAIT),
             new NodeRule(
                     "N47",
                     "the receiver is pointed at a node that is not the promoted holder: cut it",

@@ -1,6 +1,7 @@
 package io.quorate.agent.loop;
 
 import io.quorate.agent.observation.CutPosition;
+import io.quorate.agent.observation.Hearing;
 import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.Orphans;
 import io.quorate.agent.observation.Remarks;
@@ -62,6 +63,7 @@ final class LoopMemory {
     private ServerRequest order = ServerRequest.NONE;
     private int failedStarts;
     private boolean isStopping;
+    private Hearing hearing = Hearing.NONE;
 
     LoopMemory(LongSupplier nanoTime) {
         silence = new Stopwatch(nanoTime);
@@ -98,7 +100,16 @@ final class LoopMemory {
                 !sinceSlots.isRunning() || sinceSlots.elapsed().compareTo(BETWEEN_SLOT_LOOKS) > 0,
                 answer,
                 order,
-                isStopping);
+                isStopping,
+                hearing);
+    }
+
+    void heard(Hearing now) {
+        hearing = now;
+    }
+
+    Hearing hearing() {
+        return hearing;
     }
 
     void sawServer(ServerObservation seen, boolean isPrimaryUp) {

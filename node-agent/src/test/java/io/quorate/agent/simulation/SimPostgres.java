@@ -47,6 +47,9 @@ final class SimPostgres {
     private final Map<NodeId, WalStream> streams = new TreeMap<>();
     private final List<Commit> waiting = new ArrayList<>();
 
+    /** The last write whose session was ended while it waited, until a standby has confirmed it. */
+    private Optional<Wal> abandoned = Optional.empty();
+
     SimPostgres(NodeId node, World world, Dice dice) {
         this.node = node;
         this.world = world;
@@ -103,8 +106,15 @@ final class SimPostgres {
         postmaster = Optional.empty();
         admitsClients = false;
         streams.clear();
+        endSessions();
+        abandoned = Optional.empty();
+    }
+
+    /** Who waited gets no answer. */
+    void endSessions() {
         List<Commit> lost = List.copyOf(waiting);
         waiting.clear();
+        lost.forEach(commit -> abandoned = Optional.of(commit.record()));
         lost.forEach(commit -> commit.end().accept(false));
     }
 
@@ -318,7 +328,13 @@ final class SimPostgres {
 
     /** A standby has told how far it is. */
     void hears() {
+        abandoned = abandoned.filter(write ->
+                streams.values().stream().noneMatch(standby -> standby.flushed().orElse(0) >= write.length()));
         acknowledge();
+    }
+
+    Optional<Wal> abandoned() {
+        return abandoned;
     }
 
     /** Those that are connected, as far as it knows. */
@@ -425,6 +441,16 @@ final class SimPostgres {
         boolean isEnough =
                 enough >= waitsFor.acknowledgements() || world.parts().isNobodyWaitedFor();
         return disk.flushed >= record.length() && isEnough;
+    }
+
+    /** Enough standbys are pointed at it, in the name of its epoch, to confirm whatever it writes: only the network may be in the way. */
+    boolean couldAcknowledge() {
+        long pointed = world.others(node).stream()
+                .filter(standby -> waitsFor.standbys().contains(standby.node))
+                .filter(standby ->
+                        standby.upstream.equals(Optional.of(node)) && standby.tag.equals(Optional.of(disk.epoch)))
+                .count();
+        return isWritable() && pointed >= waitsFor.acknowledgements();
     }
 
     /** A client gives up waiting for standbys: its write is there, seen by all, and nobody vouches for it. */
