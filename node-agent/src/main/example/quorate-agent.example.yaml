@@ -72,6 +72,18 @@ listen:
   # needs a port of its own; 8008 is the usual one.
   # Unit: host:port. Default: none, no HTTP.
   #http: 0.0.0.0:8008
+  # For scripts that ask by nc: whoever connects is told MASTER, STANDBY or OFFLINE. Nobody is asked for a password.
+  # Unit: host:port. Default: none, no such port.
+  #role: 0.0.0.0:8009
+
+# A program of yours that hears of this node's role. Nothing waits for it, so it is no fence.
+hooks:
+  # Called without a shell, as the agent's user, with: role (primary, standby or none), role before, cluster, node, epoch.
+  # Unit: absolute path. Default: none, no program is called.
+  #on_role_change: /etc/quorate/on-role-change
+  # After this a call is killed, with what it has started.
+  # Unit: duration (ms, s, min, h). Default: 10s.
+  timeout: 10s
 
 # How agents talk. With an authority in secrets_directory they speak TLS, and both sides show who they are. Without one they listen on loopback
 # only, because whoever reaches the ports can promote. "plaintext" does without in any case: only for a network that nobody but the nodes can reach.

@@ -10,15 +10,12 @@ import io.quorate.agent.api.Newcomers;
 import io.quorate.agent.api.RecoveryCalls;
 import io.quorate.agent.api.SettingsTrials;
 import io.quorate.agent.cli.Version;
-import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.fencing.DeadlineFence;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.founding.FoundingResult;
-import io.quorate.agent.http.Answers;
-import io.quorate.agent.http.HttpServer;
 import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.journal.ReplicatedJournal;
@@ -97,6 +94,7 @@ public final class Agent implements AutoCloseable {
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private Optional<AgentLoop> running = Optional.empty();
+    private Optional<ClientSide> clientSide = Optional.empty();
 
     private Agent(
             AgentConfig config,
@@ -149,8 +147,8 @@ public final class Agent implements AutoCloseable {
         ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
         opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> endAtDeadline(journal, log)));
         opened(local);
-
-        AgentLoop loop = opened(new AgentLoop(parts(founding, log, router, clock, exchange, journal, board)));
+        ClientSide clients = opened(new ClientSide(config, log, exchange, journal));
+        AgentLoop loop = opened(new AgentLoop(parts(founding, log, router, clock, clients, journal, board)));
         leftBehind.fenceWith(loop::endServer, loop::fence);
         board.subscribe(status -> wakeAbout(status, loop));
 
@@ -170,8 +168,8 @@ public final class Agent implements AutoCloseable {
                 System::nanoTime));
         PeerService peers = new PeerService(log, board, channels, answers(founding, log, board), group);
         founding.stopAnswering();
-        openApi(List.of(peers, cluster));
-        openHttp(new NodeSnapshots(identity(), exchange, clock, log));
+        openApi(List.of(peers, cluster, clients.service()));
+        openFor(clients, () -> new NodeSnapshots(identity(), exchange, clock, log));
         begin(loop, exchange);
     }
 
@@ -206,11 +204,9 @@ public final class Agent implements AutoCloseable {
         opened(ApiServer.start(address, "listen.api", services, transport.connections()));
     }
 
-    private void openHttp(NodeSnapshots snapshot) throws ListenException {
-        Optional<Address> address = config.listen().http();
-        if (address.isPresent()) {
-            opened(HttpServer.start(address.get().toSocketAddress(), "listen.http", new Answers(snapshot)));
-        }
+    private void openFor(ClientSide clients, Supplier<NodeSnapshots> snapshots) throws ListenException {
+        clientSide = Optional.of(clients);
+        opened(clients.listen(snapshots));
     }
 
     private LeftBehind leftBehind() {
@@ -294,7 +290,7 @@ public final class Agent implements AutoCloseable {
             ClusterLog log,
             Proposals proposals,
             LeaseClock clock,
-            StatusExchange exchange,
+            ClientSide clients,
             Journal journal,
             StatusBoard board) {
         AdoptionKeeper adoption =
@@ -314,7 +310,7 @@ public final class Agent implements AutoCloseable {
                 local.guard(),
                 new LeaseMargin(local::stopTime),
                 () -> local.adoptionObstacle().or(adoption::obstacle),
-                new ToldStatus(exchange, notices, epoch),
+                new ToldStatus(clients, notices, epoch),
                 journal,
                 System::nanoTime,
                 LoopThreads.REAL,
@@ -369,6 +365,7 @@ public final class Agent implements AutoCloseable {
             boolean isGone = loop.endServer();
             LOG.atInfo().addKeyValue("gone", isGone).log("the server was ended");
         }
+        clientSide.orElseThrow().serverStopped();
     }
 
     /**

@@ -10,6 +10,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Tells the service manager, too, what the loop says of this node. */
@@ -23,6 +24,11 @@ record ToldStatus(StatusSink agents, ServiceNotices notices, Supplier<Epoch> epo
     @Override
     public Map<NodeId, SeenStatus> others() {
         return agents.others();
+    }
+
+    @Override
+    public boolean pausePools(long switchover, Consumer<String> phase) {
+        return agents.pausePools(switchover, phase);
     }
 
     /** Such as {@code primary, epoch 7} and {@code standby, streams from n2}. */

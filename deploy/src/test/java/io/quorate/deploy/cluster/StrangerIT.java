@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.MethodDescriptor;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
+import io.quorate.proto.v1.PoolServiceGrpc;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -127,7 +128,9 @@ class StrangerIT {
     void no_method_of_the_agents_answers_a_stranger(Incident incident) {
         int port = incident.cluster().apiPort(NODE);
         Set<String> answers = Stream.of(
-                        ClusterServiceGrpc.getServiceDescriptor(), PeerServiceGrpc.getServiceDescriptor())
+                        ClusterServiceGrpc.getServiceDescriptor(),
+                        PeerServiceGrpc.getServiceDescriptor(),
+                        PoolServiceGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .map(MethodDescriptor::getFullMethodName)
                 .map(method -> Stranger.withoutCertificate().grpc(port, method))

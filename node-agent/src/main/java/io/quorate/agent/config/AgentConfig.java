@@ -30,6 +30,7 @@ public record AgentConfig(
         List<Member> members,
         ListenAddresses listen,
         Optional<PostgresConfig> postgres,
+        Hooks hooks,
         ClusterSettings clusterSettings,
         Duration guardStopTimeFloor,
         RaftSettings raft,
@@ -67,6 +68,7 @@ public record AgentConfig(
                 members,
                 listen,
                 postgres,
+                hooks,
                 clusterSettings,
                 guardStopTimeFloor,
                 raft,
@@ -137,8 +139,16 @@ public record AgentConfig(
      * Where the agent itself listens: for its peers on loopback, unless they speak TLS or the file says {@code transport: plaintext}.
      *
      * @param http for load balancers and monitoring, on any address; empty when it has no HTTP interface
+     * @param role where whoever connects is told the node's role in one word; empty when there is no such port
      */
-    public record ListenAddresses(Address raft, Address api, Optional<Address> http) {}
+    public record ListenAddresses(Address raft, Address api, Optional<Address> http, Optional<Address> role) {}
+
+    /**
+     * The operator's programs. They come from this node's own file, never from what the cluster agrees on.
+     *
+     * @param timeout of one call
+     */
+    public record Hooks(Optional<Path> onRoleChange, Duration timeout) {}
 
     /**
      * Timing and space of the replicated log.

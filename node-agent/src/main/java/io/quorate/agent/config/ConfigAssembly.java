@@ -7,6 +7,7 @@ import io.quorate.agent.config.AgentConfig.RaftSettings;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.MemberKind;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -86,8 +87,12 @@ final class ConfigAssembly {
                 directories(),
                 peers.stream().map(PeerSettings::member).toList(),
                 new ListenAddresses(
-                        values.get(Schema.LISTEN_RAFT), values.get(Schema.LISTEN_API), values.find(Schema.LISTEN_HTTP)),
+                        values.get(Schema.LISTEN_RAFT),
+                        values.get(Schema.LISTEN_API),
+                        values.find(Schema.LISTEN_HTTP),
+                        values.find(Schema.LISTEN_ROLE)),
                 isWitness() ? Optional.empty() : Optional.of(postgres()),
+                new AgentConfig.Hooks(values.find(Schema.HOOKS_ON_ROLE_CHANGE), values.get(Schema.HOOKS_TIMEOUT)),
                 new ClusterSettings(
                         values.get(Schema.LEASE_DURATION),
                         values.get(Schema.LEASE_MARGIN),
@@ -147,6 +152,11 @@ final class ConfigAssembly {
         if (peers.size() == 1) {
             warnings.add("peers: there is one voter: nothing can fail over");
         }
+        // No reason to stay down: the cluster needs this agent more than the hook does.
+        values.find(Schema.HOOKS_ON_ROLE_CHANGE)
+                .filter(program -> !Files.isRegularFile(program) || !Files.isExecutable(program))
+                .ifPresent(program -> warnings.add(Schema.HOOKS_ON_ROLE_CHANGE.path() + ": is '" + program
+                        + "', which cannot be run: allowed is the path of one program, without arguments"));
         return warnings;
     }
 }

@@ -173,8 +173,8 @@ final class ConfigRules {
     }
 
     private void ports() {
-        List<Setting<Address>> settings =
-                List.of(Schema.LISTEN_RAFT, Schema.LISTEN_API, Schema.POSTGRES_LISTEN, Schema.LISTEN_HTTP);
+        List<Setting<Address>> settings = List.of(
+                Schema.LISTEN_RAFT, Schema.LISTEN_API, Schema.POSTGRES_LISTEN, Schema.LISTEN_HTTP, Schema.LISTEN_ROLE);
         for (int i = 0; i < settings.size(); i++) {
             for (Setting<Address> other : settings.subList(i + 1, settings.size())) {
                 collision(settings.get(i), other);

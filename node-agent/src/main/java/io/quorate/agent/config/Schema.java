@@ -31,6 +31,7 @@ final class Schema {
     static final Setting<Address> LISTEN_API =
             Setting.derived("listen.api", Format.ADDRESS, "api of this node's entry in peers");
     static final Setting<Address> LISTEN_HTTP = Setting.optional("listen.http", Format.ADDRESS, "none, no HTTP");
+    static final Setting<Address> LISTEN_ROLE = Setting.optional("listen.role", Format.ADDRESS, "none, no such port");
     static final Setting<String> TRANSPORT = Setting.optional(
             "transport",
             Format.TRANSPORT,
@@ -57,6 +58,11 @@ final class Schema {
     static final Setting<Boolean> POSTGRES_ADOPT = Setting.defaulted("postgres.adopt", Format.SWITCH, "false");
     static final Setting<Long> POSTGRES_DIVERGENT_WAL_QUOTA =
             Setting.defaulted("postgres.divergent_wal_quota", Format.size(64L << 20), "4GB");
+
+    static final Setting<Path> HOOKS_ON_ROLE_CHANGE =
+            Setting.optional("hooks.on_role_change", Format.PATH, "none, no program is called");
+    static final Setting<Duration> HOOKS_TIMEOUT =
+            Setting.defaulted("hooks.timeout", Format.duration(Duration.ofMillis(100), Duration.ofMinutes(10)), "10s");
 
     static final Setting<Duration> LEASE_DURATION =
             Setting.defaulted("lease.duration", Format.duration(Duration.ofSeconds(1), Duration.ofHours(1)), "6s");
@@ -102,6 +108,7 @@ final class Schema {
             LISTEN_RAFT,
             LISTEN_API,
             LISTEN_HTTP,
+            LISTEN_ROLE,
             TRANSPORT,
             POSTGRES_DATA,
             POSTGRES_BINARIES,
@@ -113,6 +120,8 @@ final class Schema {
             POSTGRES_APPLICATION_DATABASE,
             POSTGRES_ADOPT,
             POSTGRES_DIVERGENT_WAL_QUOTA,
+            HOOKS_ON_ROLE_CHANGE,
+            HOOKS_TIMEOUT,
             LEASE_DURATION,
             LEASE_MARGIN,
             LEASE_RENEWAL_INTERVAL,

@@ -73,6 +73,7 @@ public final class StartChecks {
         listening(Schema.LISTEN_RAFT, config.listen().raft());
         listening(Schema.LISTEN_API, config.listen().api());
         config.listen().http().ifPresent(address -> listening(Schema.LISTEN_HTTP, address));
+        config.listen().role().ifPresent(address -> listening(Schema.LISTEN_ROLE, address));
     }
 
     private void authority() {

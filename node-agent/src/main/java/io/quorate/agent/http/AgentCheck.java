@@ -16,12 +16,12 @@ final class AgentCheck extends ByteToMessageDecoder {
     private static final byte SLASH = '/';
     private static final byte LINE_FEED = '\n';
 
-    private final Answers answers;
+    private final HeldChecks checks;
     private final int longestLine;
     private boolean isAnswered;
 
-    AgentCheck(Answers answers, int longestLine) {
-        this.answers = answers;
+    AgentCheck(HeldChecks checks, int longestLine) {
+        this.checks = checks;
         this.longestLine = longestLine;
     }
 
@@ -34,7 +34,8 @@ final class AgentCheck extends ByteToMessageDecoder {
         int length = read.bytesBefore(LINE_FEED);
         if (!isAnswered && length >= 0) {
             String line = read.toString(read.readerIndex(), length, StandardCharsets.UTF_8);
-            answer(context, answers.word(line.strip()));
+            isAnswered = true;
+            checks.ask(line.strip(), context.channel(), word -> answer(context, word));
         } else if (!isAnswered && read.readableBytes() > longestLine) {
             answer(context, "fail #the line is longer than " + longestLine + " bytes");
         }

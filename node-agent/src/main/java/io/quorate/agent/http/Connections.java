@@ -2,6 +2,7 @@ package io.quorate.agent.http;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
 import java.time.Duration;
@@ -9,6 +10,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Everybody who is connected, the eldest first. A request takes milliseconds, so whoever has been here for long is slow: when there are too
@@ -17,14 +20,17 @@ import java.util.concurrent.TimeUnit;
 final class Connections extends ChannelInitializer<SocketChannel> {
     private static final int LONGEST_LINE = 4096;
     private static final int LONGEST_HEADERS = 8192;
+    private static final int MOST = 100;
+    private static final Duration LONGEST = Duration.ofSeconds(5);
 
-    private final Answers answers;
+    private final Consumer<ChannelPipeline> protocol;
+    private final Runnable onChange;
     private final int most;
     private final Duration longest;
     private final Set<Channel> open = new LinkedHashSet<>();
 
     Connections(Answers answers) {
-        this(answers, 100, Duration.ofSeconds(5));
+        this(answers, MOST, LONGEST);
     }
 
     /**
@@ -32,9 +38,27 @@ final class Connections extends ChannelInitializer<SocketChannel> {
      * @param longest that one may last, from the first packet to the last
      */
     Connections(Answers answers, int most, Duration longest) {
-        this.answers = answers;
+        this(answers, new HeldChecks(answers), most, longest);
+    }
+
+    private Connections(Answers answers, HeldChecks checks, int most, Duration longest) {
+        this(pipeline -> speakHttp(pipeline, answers, checks), checks::changed, most, longest);
+    }
+
+    private Connections(Consumer<ChannelPipeline> protocol, Runnable onChange, int most, Duration longest) {
+        this.protocol = protocol;
+        this.onChange = onChange;
         this.most = most;
         this.longest = longest;
+    }
+
+    /** Of those who are told the role, and ask nothing. */
+    static Connections forRole(Supplier<NodeSnapshot> snapshots) {
+        return new Connections(pipeline -> pipeline.addLast(new RoleWord(snapshots)), () -> {}, MOST, LONGEST);
+    }
+
+    void changed() {
+        onChange.run();
     }
 
     @Override
@@ -48,8 +72,11 @@ final class Connections extends ChannelInitializer<SocketChannel> {
             open.remove(channel);
             timeout.cancel(false);
         });
-        channel.pipeline()
-                .addLast(new AgentCheck(answers, LONGEST_LINE))
+        protocol.accept(channel.pipeline());
+    }
+
+    private static void speakHttp(ChannelPipeline pipeline, Answers answers, HeldChecks checks) {
+        pipeline.addLast(new AgentCheck(checks, LONGEST_LINE))
                 .addLast(new HttpServerCodec(LONGEST_LINE, LONGEST_HEADERS, LONGEST_HEADERS))
                 .addLast(new OneRequest(answers));
     }

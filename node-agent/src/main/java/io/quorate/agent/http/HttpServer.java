@@ -11,7 +11,10 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.quorate.agent.api.ListenException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /**
  * Listens for HTTP. One thread, {@code http}, accepts, reads, answers and writes: it never waits, and all that strangers can wear out is
@@ -23,8 +26,11 @@ public final class HttpServer implements AutoCloseable {
 
     private final NioEventLoopGroup thread;
     private final int port;
+    private final Connections connections;
+    private final AtomicBoolean isChangeWaiting = new AtomicBoolean();
 
-    private HttpServer(NioEventLoopGroup thread, Channel listener) {
+    private HttpServer(NioEventLoopGroup thread, Channel listener, Connections connections) {
+        this.connections = connections;
         this.thread = thread;
         this.port = ((InetSocketAddress) listener.localAddress()).getPort();
     }
@@ -38,6 +44,12 @@ public final class HttpServer implements AutoCloseable {
      */
     public static HttpServer start(InetSocketAddress address, String setting, Answers answers) throws ListenException {
         return start(address, setting, new Connections(answers));
+    }
+
+    /** The same for a port that speaks no HTTP: whoever connects is told the node's role in one word. */
+    public static HttpServer startForRole(InetSocketAddress address, String setting, Supplier<NodeSnapshot> snapshots)
+            throws ListenException {
+        return start(address, setting, Connections.forRole(snapshots));
     }
 
     static HttpServer start(InetSocketAddress address, String setting, Connections connections) throws ListenException {
@@ -55,7 +67,22 @@ public final class HttpServer implements AutoCloseable {
             end(thread);
             throw new ListenException(address, setting, bound.cause());
         }
-        return new HttpServer(thread, bound.channel());
+        return new HttpServer(thread, bound.channel(), connections);
+    }
+
+    /** The node has said something new: checks that wait are looked at. Never blocks; from any thread. */
+    public void changed() {
+        if (isChangeWaiting.getAndSet(true)) {
+            return;
+        }
+        try {
+            thread.execute(() -> {
+                isChangeWaiting.set(false);
+                connections.changed();
+            });
+        } catch (RejectedExecutionException closed) {
+            // Every connection has ended with the thread: nobody waits.
+        }
     }
 
     /** The port that is, or was, listened on. */

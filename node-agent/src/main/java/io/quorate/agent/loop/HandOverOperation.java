@@ -101,7 +101,7 @@ final class HandOverOperation {
         if (checkpoint instanceof ActionResult.Failed<Void> failed) {
             return calledOff("the checkpoint failed: " + failed.reason(), false);
         }
-        Optional<ActionResult<End>> since = prevented();
+        Optional<ActionResult<End>> since = prevented().or(this::preventedOncePoolsPause);
         return since.isPresent() ? since.get() : stopAndRelease();
     }
 
@@ -112,6 +112,14 @@ final class HandOverOperation {
             return obstacle.map(reason -> calledOff(reason, false));
         }
         return holdUp().map(reason -> mayPutOff ? ActionResult.done(new End.PutOff(reason)) : calledOff(reason, false));
+    }
+
+    /** Last of all, so that their clients write during the checkpoint. */
+    private Optional<ActionResult<End>> preventedOncePoolsPause() {
+        if (!parts.statuses().pausePools(asked.id(), phase)) {
+            return Optional.empty();
+        }
+        return (isStillAsked() ? obstacle() : Optional.of(OVERTAKEN)).map(reason -> calledOff(reason, false));
     }
 
     /** What would keep clients out for long, and may pass. */

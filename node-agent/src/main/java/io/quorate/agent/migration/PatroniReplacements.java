@@ -30,7 +30,8 @@ final class PatroniReplacements {
             postgresql.authentication.replication, postgresql.authentication.rewind, postgresql.pgpass = the nodes have a role and a password of their own. The old role stays in the data
             postgresql.use_pg_rewind, postgresql.rewind, postgresql.remove_data_directory_* = a node that comes back is rewound or cloned by itself, and what it had is kept
             postgresql.create_replica_method*, postgresql.basebackup = new standbys are cloned from the primary by pg_basebackup
-            postgresql.callbacks, postgresql.pre_promote, postgresql.before_stop = no scripts are called. 'clusterctl events --follow' tells each change, and health checks tell load balancers
+            postgresql.callbacks = hooks.on_role_change in the agent's file names one program, which gets other arguments: ROLE BEFORE CLUSTER NODE EPOCH
+            postgresql.pre_promote, postgresql.before_stop = no script is waited for. hooks.on_role_change in the agent's file is called after a change
             postgresql.config_dir, postgresql.custom_conf = the adoption makes postgresql.user.conf and pg_hba.user.conf of them
             postgresql.parameters_*, postgresql.pg_hba*, postgresql.pg_ident*, postgresql.pg_hosts* = all nodes have the same, whatever their part
             postgresql.proxy_address = clients find the primary by 'clusterctl uri', or by health checks

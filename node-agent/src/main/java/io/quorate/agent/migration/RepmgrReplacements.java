@@ -11,7 +11,7 @@ final class RepmgrReplacements {
             use_replication_slots = the nodes keep WAL for each other, up to max_slot_wal_keep_size
             failover = a failover is always automatic. 'clusterctl pause' turns it off for a while
             promote_command, follow_command, service_*, pg_ctl_options, repmgrd_*, repmgr_bindir = the agent starts, stops and promotes PostgreSQL itself, without commands of yours
-            failover_validation_command, child_nodes_*, event_notification* = no scripts are called. 'clusterctl events --follow' tells each change, and health checks tell load balancers
+            failover_validation_command, child_nodes_*, event_notification* = no script is waited for. hooks.on_role_change in the agent's file is called after a change, and 'clusterctl events --follow' tells each decision
             restore_command = standbys get all WAL from the primary, and are cloned anew where it lacks some
             archive_cleanup_command = 'clusterctl settings set archive_cleanup_command=...', once the cluster runs
             recovery_min_apply_delay = set it in the postgresql.user.conf of the one node that is to replay late. It is never chosen as primary

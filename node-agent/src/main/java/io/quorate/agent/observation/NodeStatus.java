@@ -74,6 +74,11 @@ public record NodeStatus(
         return remarks.all();
     }
 
+    /** Clients can write on this node, for all that its loop knows. */
+    public boolean takesWrites() {
+        return role == NodeRole.PRIMARY && holdsLease && admitsClients.orElse(false);
+    }
+
     /** Nobody who knew the other need hurry because of this one: positions, and what is told to people, may differ. */
     public boolean isAlike(NodeStatus other) {
         return role == other.role

@@ -8,6 +8,7 @@ import static io.quorate.agent.identity.Caller.Role.VIEWER;
 import io.quorate.agent.identity.Caller.Role;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
+import io.quorate.proto.v1.PoolServiceGrpc;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -56,6 +57,11 @@ final class Permissions {
                         "RunBackup",
                         "PlanRecovery",
                         "TakeRecoveryOrder"));
+    }
+
+    static {
+        // A switchover waits for who follows, and a viewer changes nothing.
+        allow(EnumSet.of(OPERATOR), PoolServiceGrpc.SERVICE_NAME, List.of("FollowPrimary"));
     }
 
     private Permissions() {}

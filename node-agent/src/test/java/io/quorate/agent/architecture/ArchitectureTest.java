@@ -92,6 +92,7 @@ class ArchitectureTest {
                     "io.quorate.agent.api..",
                     "io.quorate.agent.founding..",
                     "io.quorate.agent.peer..",
+                    "io.quorate.agent.pool..",
                     "io.quorate.agent.settings..",
                     "io.quorate.agent.transport..")
             .should()

@@ -48,7 +48,10 @@ class ConfigFileTest {
                         Path.of("/srv/quorate/state/lease")));
         assertThat(config.listen())
                 .isEqualTo(new ListenAddresses(
-                        new Address("127.0.0.1", 7400), new Address("127.0.0.1", 7401), Optional.empty()));
+                        new Address("127.0.0.1", 7400),
+                        new Address("127.0.0.1", 7401),
+                        Optional.empty(),
+                        Optional.empty()));
         assertThat(config.httpUrl()).isEmpty();
         assertThat(config.toClusterSettings()).isEqualTo(ClusterSettings.DEFAULT);
         assertThat(config.raft())

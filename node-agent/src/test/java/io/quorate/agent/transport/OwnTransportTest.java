@@ -164,8 +164,10 @@ class OwnTransportTest {
                 self.id(),
                 new Directories(state, state.resolve("raft"), root.resolve("secrets"), state.resolve("lease")),
                 List.of(self),
-                new ListenAddresses(new Address("127.0.0.1", 1), new Address("127.0.0.1", 2), Optional.empty()),
+                new ListenAddresses(
+                        new Address("127.0.0.1", 1), new Address("127.0.0.1", 2), Optional.empty(), Optional.empty()),
                 Optional.empty(),
+                new AgentConfig.Hooks(Optional.empty(), Duration.ofSeconds(10)),
                 ClusterSettings.DEFAULT,
                 LeaseArithmetic.GUARD_STOP_TIME,
                 new RaftSettings(Duration.ofMillis(500), Duration.ofMillis(900), 0),

@@ -7,6 +7,7 @@ import io.grpc.ServiceDescriptor;
 import io.quorate.agent.identity.Caller.Role;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
+import io.quorate.proto.v1.PoolServiceGrpc;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -14,8 +15,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class PermissionsTest {
-    private static final List<ServiceDescriptor> SERVICES =
-            List.of(ClusterServiceGrpc.getServiceDescriptor(), PeerServiceGrpc.getServiceDescriptor());
+    private static final List<ServiceDescriptor> SERVICES = List.of(
+            ClusterServiceGrpc.getServiceDescriptor(),
+            PeerServiceGrpc.getServiceDescriptor(),
+            PoolServiceGrpc.getServiceDescriptor());
 
     @Test
     void every_method_of_every_service_has_a_line_in_the_table() {

@@ -1,0 +1,117 @@
+package io.quorate.agent.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.quorate.agent.api.ListenException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How those learn of another role who ask without HTTP: HAProxy's agent-check that waits, and scripts. */
+class RoleChangeTest {
+    private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+
+    private volatile NodeSnapshot snapshot = NodeSnapshotBuilder.standby().build();
+    private final HeldChecks checks = new HeldChecks(new Answers(() -> snapshot));
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+    private final List<String> words = new ArrayList<>();
+
+    @Test
+    void a_check_that_waits_is_answered_once_as_soon_as_its_answer_changes() {
+        checks.ask("/primary?wait=3s", channel, words::add);
+        checks.changed();
+        assertThat(words).isEmpty();
+
+        snapshot = NodeSnapshotBuilder.primary().build();
+        checks.changed();
+        assertThat(words).containsExactly("up ready");
+
+        pass(3);
+        assertThat(words).hasSize(1);
+    }
+
+    /** A lease ends without anybody's word. */
+    @Test
+    void after_its_time_it_gets_the_answer_of_then() {
+        checks.ask("/primary?wait=1s", channel, words::add);
+        snapshot = NodeSnapshotBuilder.primary().build();
+
+        pass(1);
+
+        assertThat(words).containsExactly("up ready");
+    }
+
+    @Test
+    void who_may_have_missed_a_change_between_two_checks_does_not_wait() {
+        checks.changed();
+        checks.ask("/primary?wait=3s", channel, words::add);
+
+        assertThat(words).containsExactly("down");
+    }
+
+    @Test
+    void the_server_is_woken_from_another_thread() throws ListenException, IOException {
+        CompletableFuture<Boolean> asked = new CompletableFuture<>();
+        Answers answers = new Answers(() -> {
+            NodeSnapshot now = snapshot;
+            asked.complete(true);
+            return now;
+        });
+        // Without a word from the node this check would be cut off unanswered.
+        Connections connections = new Connections(answers, 1, Duration.ofMillis(2900));
+        try (HttpServer server = HttpServer.start(ANY_PORT, "listen.http", connections)) {
+            CompletableFuture<Void> changed = asked.thenRunAsync(() -> {
+                snapshot = NodeSnapshotBuilder.primary().build();
+                server.changed();
+            });
+
+            assertThat(ask(server, "/primary?wait=3s\n")).isEqualTo("up ready\n");
+            assertThat(changed).succeedsWithin(Duration.ofSeconds(20));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "0s", "4s", "1", "500ms"})
+    void a_wrong_wait_is_refused(String wait) {
+        checks.ask("/primary?wait=" + wait, channel, words::add);
+
+        assertThat(words).containsExactly("fail #parameter wait is '" + wait + "': allowed is 1s to 3s");
+    }
+
+    @Test
+    void whoever_connects_to_the_port_for_the_role_is_told_it_whatever_he_sends() throws ListenException, IOException {
+        try (HttpServer server = HttpServer.startForRole(ANY_PORT, "listen.role", () -> snapshot)) {
+            assertThat(ask(server, "")).isEqualTo("STANDBY\n");
+            snapshot = NodeSnapshotBuilder.primary().build();
+            assertThat(ask(server, "GET / HTTP/1.0\r\n\r\n")).isEqualTo("MASTER\n");
+            snapshot = NodeSnapshotBuilder.primary().leaseHasPassed().build();
+            assertThat(ask(server, "\n")).isEqualTo("OFFLINE\n");
+            snapshot = NodeSnapshotBuilder.witness().build();
+            assertThat(ask(server, "")).isEqualTo("OFFLINE\n");
+        }
+    }
+
+    private void pass(int seconds) {
+        channel.advanceTimeBy(seconds, TimeUnit.SECONDS);
+        channel.runScheduledPendingTasks();
+    }
+
+    private static String ask(HttpServer server, String text) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+            socket.setSoTimeout(20_000);
+            socket.getOutputStream().write(text.getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
+    }
+}
