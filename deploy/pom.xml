@@ -184,6 +184,11 @@
                 </data>
                 <data>
                   <type>file</type>
+                  <src>src/main/systemd/quorate-pgbouncer.service</src>
+                  <dst>/lib/systemd/system/quorate-pgbouncer.service</dst>
+                </data>
+                <data>
+                  <type>file</type>
                   <src>src/main/deb/copyright</src>
                   <dst>/usr/share/doc/clusterctl/copyright</dst>
                 </data>

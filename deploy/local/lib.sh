@@ -175,6 +175,7 @@ install_docker() {
 }
 
 install_haproxy() { install_unstarted haproxy; }
+install_pgbouncer() { install_unstarted pgbouncer; }
 install_prometheus() { install_unstarted prometheus; }
 
 # Some packages start a service of their own, now and with the machine. The tests want their programs only. Whether a service may be started is
@@ -192,7 +193,7 @@ install_unstarted() {
     update-rc.d "$1" disable
 }
 
-# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy prometheus curl libfaketime. Without the right to install it says what to install, and ends.
+# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy pgbouncer prometheus curl libfaketime. Without the right to install it says what to install, and ends.
 ensure() {
     local tool missing=() packages=()
     for tool in "$@"; do
@@ -207,10 +208,10 @@ ensure() {
             e2fsprogs) have mkfs.ext4 || missing+=(e2fsprogs) packages+=(e2fsprogs) ;;
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
-            haproxy | prometheus | curl | docker-compose | pgbackrest) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            haproxy | pgbouncer | prometheus | curl | docker-compose | pgbackrest) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "ensure: '$tool' is not known; allowed: jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, prometheus, curl, pgbackrest, libfaketime" ;;
+            *) die "ensure: '$tool' is not known; allowed: jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, pgbouncer, prometheus, curl, pgbackrest, libfaketime" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then

@@ -64,6 +64,7 @@ class PackagesIT {
         assertThat(client.listing())
                 .contains(
                         "-rwxr-xr-x 0/0 ./usr/lib/quorate/bin/clusterctl",
+                        "-rw-r--r-- 0/0 ./lib/systemd/system/quorate-pgbouncer.service",
                         "-rw-r--r-- 0/0 ./usr/share/doc/clusterctl/copyright")
                 .anyMatch(line -> line.endsWith(" ./usr/bin/clusterctl -> /usr/lib/quorate/bin/clusterctl"))
                 .anyMatch(line -> line.contains(" ./usr/share/bash-completion/completions/clusterctl -> "));

@@ -4,6 +4,7 @@ import io.quorate.client.cli.backup.BackupCommand;
 import io.quorate.client.cli.backup.RestoreCommand;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.member.MemberCommand;
+import io.quorate.client.cli.pool.FollowCommand;
 import io.quorate.client.cli.primary.FailoverCommand;
 import io.quorate.client.cli.primary.PauseCommand;
 import io.quorate.client.cli.primary.RecoverQuorumCommand;
@@ -56,6 +57,7 @@ final class CommandSet {
             "member",
             "settings",
             "uri",
+            "follow",
             "completion",
             "version");
 
@@ -97,6 +99,7 @@ final class CommandSet {
             case "member" -> MemberCommand.of(invocation);
             case "settings" -> SettingsCommand.of(invocation);
             case "uri" -> new UriCommand(invocation);
+            case "follow" -> new FollowCommand(invocation);
             case "completion" -> new CompletionCommand(invocation);
             case "version" -> new VersionCommand(invocation);
             default -> throw new IllegalArgumentException("command '" + name + "': expected one of " + NAMES);

@@ -1,5 +1,7 @@
 package io.quorate.deploy.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -7,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -26,8 +29,15 @@ final class ForeignProgram implements AutoCloseable {
     static ForeignProgram start(String name, Path directory, List<String> arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(find(name).toString()));
         command.addAll(arguments);
-        Process process = new ProcessBuilder(command)
-                .directory(directory.toFile())
+        return start(command, Map.of(), directory);
+    }
+
+    /** Any program, with these variables besides those of the tests. */
+    static ForeignProgram start(List<String> command, Map<String, String> environment, Path directory)
+            throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().putAll(environment);
+        Process process = builder.directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(log(directory).toFile())
                 .start();
@@ -35,7 +45,7 @@ final class ForeignProgram implements AutoCloseable {
     }
 
     /** These tests are no use without, so nothing is skipped. */
-    private static Path find(String name) {
+    static Path find(String name) {
         return Stream.of("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin")
                 .map(folder -> Path.of(folder, name))
                 .filter(Files::isExecutable)
@@ -46,6 +56,15 @@ final class ForeignProgram implements AutoCloseable {
 
     private static Path log(Path directory) {
         return directory.resolve("log");
+    }
+
+    void signal(String name) {
+        assertThat(NodeProcesses.signal(name, process.pid())).as(describe()).isTrue();
+    }
+
+    int awaitExitCode(Duration deadline) {
+        Waiting.until("the program ends", deadline, () -> !process.isAlive(), this::describe);
+        return process.exitValue();
     }
 
     /** Whether it runs and what it said, for the message of a failure. */

@@ -5,6 +5,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Endpoint;
 import io.quorate.client.Outcome;
 import io.quorate.client.Patience;
+import io.quorate.client.PrimaryWatch;
 import io.quorate.client.render.LineWidth;
 import io.quorate.client.render.Style;
 import io.quorate.client.render.YamlText;
@@ -43,11 +44,7 @@ public final class Invocation {
      * @throws Mistake if none was given, or one is not an endpoint
      */
     public ClusterClient connect() {
-        List<Endpoint> given = endpoints()
-                .orElseThrow(
-                        () -> new Mistake("no endpoints: give --endpoints or set " + GlobalOptions.ENDPOINTS_VARIABLE
-                                + ", expected " + Endpoint.ALLOWED + ", several separated by commas"
-                                + AccessChoice.adviceOnNode(AccessChoice.OF_NODE)));
+        List<Endpoint> given = requiredEndpoints();
         Duration patience = timeoutOfEach(Patience.STANDARD);
         return new ClusterClient(
                 given,
@@ -56,6 +53,23 @@ public final class Invocation {
                         reason -> progress(
                                 "clusterctl: " + reason + "; trying again for up to " + patience.toSeconds() + " s")),
                 access());
+    }
+
+    /**
+     * Of the same endpoints, for a command that goes on hearing where the primary is.
+     *
+     * @throws Mistake as {@link #connect} does
+     */
+    public PrimaryWatch watchPrimary() {
+        return new PrimaryWatch(requiredEndpoints(), access(), this::progress);
+    }
+
+    private List<Endpoint> requiredEndpoints() {
+        return endpoints()
+                .orElseThrow(
+                        () -> new Mistake("no endpoints: give --endpoints or set " + GlobalOptions.ENDPOINTS_VARIABLE
+                                + ", expected " + Endpoint.ALLOWED + ", several separated by commas"
+                                + AccessChoice.adviceOnNode(AccessChoice.OF_NODE)));
     }
 
     /** Read once: a command may connect several times. */

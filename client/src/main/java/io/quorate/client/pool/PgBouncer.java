@@ -1,0 +1,195 @@
+package io.quorate.client.pool;
+
+import io.quorate.client.Endpoint;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * A real PgBouncer, by its console and a file that it includes. Each step has a session of its own, so a restart of PgBouncer breaks nothing.
+ *
+ * <p>It is paused as a whole. A database that is paused alone goes on opening connections (for {@code min_pool_size}, and for the first client
+ * after a change), the pause ends them, and PgBouncer then turns clients away as after a login that failed.
+ */
+final class PgBouncer implements Pool {
+    private static final String RESUME = "RESUME";
+    private static final Duration LOOK = Duration.ofMillis(2);
+    private static final Duration FOR_LOGINS = Duration.ofMillis(500);
+    /** A server that lives has ended its sessions long before; a transaction that reads on a standby may still end. */
+    private static final Duration FOR_FORMER = Duration.ofMillis(500);
+
+    private static final Duration GUARDS_DELAY = Duration.ofSeconds(2);
+    private static final Duration FOR_KILL = Duration.ofSeconds(10);
+
+    private final Path socket;
+    private final DatabasesFile file;
+    private final Consumer<String> say;
+    private final Set<String> toldOf = new HashSet<>();
+    private Optional<Endpoint> loaded = Optional.empty();
+    private Optional<Console> pausing = Optional.empty();
+    /** There while a pause may be ours. */
+    private Optional<ResumeGuard> guard = Optional.empty();
+
+    PgBouncer(Path socket, DatabasesFile file, Consumer<String> say) {
+        this.socket = socket;
+        this.file = file;
+        this.say = say;
+    }
+
+    @Override
+    public void takeOver() throws IOException {
+        if (resume(socket, RESUME)) {
+            say.accept("PgBouncer was paused: resumed");
+        }
+        try (Console console = Console.open(socket)) {
+            console.run("SHOW CONFIG").stream()
+                    .filter(row -> "server_login_retry".equals(row.get("key")))
+                    .map(row -> row.getOrDefault("value", ""))
+                    .filter(seconds -> !seconds.matches("0(\\..*)?|1(\\.0*)?"))
+                    .forEach(seconds -> say.accept("PgBouncer's server_login_retry is " + seconds
+                            + ": after a failover it turns clients away for so many seconds; 0.2 is better"));
+        }
+    }
+
+    @Override
+    public boolean pointAt(Endpoint primary) throws IOException {
+        if (file.pointAt(primary)) {
+            loaded = Optional.empty();
+        }
+        if (loaded.equals(Optional.of(primary))) {
+            return false;
+        }
+        try (Console console = Console.open(socket)) {
+            console.run("RELOAD");
+            tellOfOthers(console.run("SHOW DATABASES"), primary);
+        }
+        loaded = Optional.of(primary);
+        return true;
+    }
+
+    /** RELOAD does not say whether it has read the file. */
+    private void tellOfOthers(List<Map<String, String>> databases, Endpoint primary) {
+        for (Map<String, String> database : databases) {
+            String name = database.getOrDefault("name", "");
+            if (leadsTo(database, primary)) {
+                toldOf.remove(name);
+            } else if (!name.equals("pgbouncer") && toldOf.add(name)) {
+                say.accept("PgBouncer's database " + name + " leads to " + database.get("host") + ":"
+                        + database.get("port") + ", and does not follow: it has to stand in " + file.path()
+                        + " only, and pgbouncer.ini has to %include that");
+            }
+        }
+    }
+
+    private static boolean leadsTo(Map<String, String> database, Endpoint primary) {
+        return primary.host().equals(database.get("host"))
+                && String.valueOf(primary.port()).equals(database.get("port"));
+    }
+
+    /** A lost host ends no connection: its transactions would keep their places in the pool for many minutes. */
+    @Override
+    public void endFormerConnections(Endpoint primary) throws IOException, InterruptedException {
+        try (Console console = Console.open(socket)) {
+            long end = System.nanoTime() + FOR_FORMER.toNanos();
+            while (!withFormerConnections(console, primary).isEmpty() && end - System.nanoTime() > 0) {
+                Thread.sleep(LOOK.multipliedBy(10).toMillis());
+            }
+            for (String database : withFormerConnections(console, primary)) {
+                kill(console, database);
+            }
+        }
+    }
+
+    private static Set<String> withFormerConnections(Console console, Endpoint primary) throws IOException {
+        Set<String> following = console.run("SHOW DATABASES").stream()
+                .filter(database -> leadsTo(database, primary) && "0".equals(database.get("paused")))
+                .map(database -> database.getOrDefault("name", ""))
+                .collect(Collectors.toSet());
+        return console.run("SHOW SERVERS").stream()
+                .filter(server -> "1".equals(server.get("close_needed")) && "active".equals(server.get("state")))
+                .map(server -> server.getOrDefault("database", ""))
+                .filter(following::contains)
+                .collect(Collectors.toSet());
+    }
+
+    /** Version 1.18 cannot end one connection alone. KILL leaves the database paused. */
+    private void kill(Console console, String database) throws IOException {
+        String name = " \"" + database.replace("\"", "\"\"") + "\"";
+        ResumeGuard ofKill = ResumeGuard.start(socket, RESUME + name, FOR_KILL);
+        try {
+            console.run("KILL" + name);
+            console.run(RESUME + name);
+        } catch (IOException e) {
+            ofKill.letAct();
+            throw e;
+        }
+        ofKill.dismiss();
+        say.accept("ended all connections of database " + database + ": some hung on the former primary");
+    }
+
+    @Override
+    public void pause(Duration limit) throws IOException, InterruptedException {
+        Console console = Console.open(socket);
+        pausing = Optional.of(console);
+        guard = Optional.of(ResumeGuard.start(socket, RESUME, limit.plus(GUARDS_DELAY)));
+        // A login that the pause ends counts as one that failed.
+        long end = System.nanoTime() + FOR_LOGINS.toNanos();
+        while (isLoggingIn(console) && end - System.nanoTime() > 0) {
+            Thread.sleep(LOOK.toMillis());
+        }
+        console.send("PAUSE");
+    }
+
+    private static boolean isLoggingIn(Console console) throws IOException {
+        return console.run("SHOW POOLS").stream().anyMatch(pool -> !"0".equals(pool.get("sv_login")));
+    }
+
+    @Override
+    public boolean isDrained(Duration patience) throws IOException {
+        try {
+            return pausing.orElseThrow().hasAnswered(patience);
+        } catch (ConsoleRefusal e) {
+            // Somebody else has paused it, and is the one to resume.
+            dismissGuard();
+            throw new IOException("PgBouncer takes no PAUSE: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void resume() throws IOException {
+        Optional<Console> open = pausing;
+        pausing = Optional.empty();
+        if (open.isPresent()) {
+            open.get().close();
+        }
+        if (guard.isPresent()) {
+            boolean unused = resume(socket, RESUME);
+            dismissGuard();
+        }
+    }
+
+    private void dismissGuard() {
+        guard.ifPresent(ResumeGuard::dismiss);
+        guard = Optional.empty();
+    }
+
+    /** @return whether there was a pause */
+    static boolean resume(Path socket, String command) throws IOException {
+        try (Console console = Console.open(socket)) {
+            console.run(command);
+            return true;
+        } catch (ConsoleRefusal e) {
+            if (String.valueOf(e.getMessage()).contains("is not paused")) {
+                return false;
+            }
+            throw e;
+        }
+    }
+}

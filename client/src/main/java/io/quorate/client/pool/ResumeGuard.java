@@ -1,0 +1,59 @@
+package io.quorate.client.pool;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A shell that stands beside each pause, because PgBouncer stays paused when whoever paused it has gone. Unless it is dismissed, it resumes:
+ * at once when this process dies, and at its deadline when this process hangs.
+ */
+final class ResumeGuard {
+    /** A service manager tells all processes of a service to end, and then this one is needed. */
+    private static final String SCRIPT = """
+            trap '' HUP INT TERM
+            seconds=$1
+            shift
+            [ "$(timeout -s KILL "$seconds" head -n 1)" = dismissed ] || exec "$@"
+            """;
+
+    private final Process shell;
+
+    private ResumeGuard(Process shell) {
+        this.shell = shell;
+    }
+
+    /** @param command of the console that ends the pause */
+    static ResumeGuard start(Path socket, String command, Duration deadline) throws IOException {
+        List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "clusterctl-resume-guard"));
+        words.add(String.valueOf(deadline.toSeconds()));
+        words.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
+        words.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx32m"));
+        words.addAll(List.of("-cp", System.getProperty("java.class.path", ""), ResumeMain.class.getName()));
+        words.addAll(List.of(socket.toString(), command));
+        return new ResumeGuard(new ProcessBuilder(words)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start());
+    }
+
+    /** The pause is over. */
+    void dismiss() {
+        try (OutputStream orders = shell.getOutputStream()) {
+            orders.write("dismissed\n".getBytes(UTF_8));
+        } catch (IOException gone) {
+            // It has acted already, or is about to: that must not meet the next pause.
+            shell.destroyForcibly();
+        }
+    }
+
+    /** The pause could not be ended from here: the guard tries now. */
+    void letAct() throws IOException {
+        shell.getOutputStream().close();
+    }
+}

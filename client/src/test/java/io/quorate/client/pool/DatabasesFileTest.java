@@ -1,0 +1,77 @@
+package io.quorate.client.pool;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.client.Endpoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DatabasesFileTest {
+    private static final Endpoint DB2 = new Endpoint("db2", 5433);
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void a_file_that_is_missing_is_made_for_all_databases_and_then_left_alone() throws IOException {
+        DatabasesFile file = new DatabasesFile(directory.resolve("databases.ini"));
+
+        assertThat(file.pointAt(Endpoint.parse("[fd00::2]:5432"))).isTrue();
+        assertThat(file.pointAt(Endpoint.parse("[fd00::2]:5432"))).isFalse();
+        assertThat(file.path()).content().endsWith("[databases]\n* = host=fd00::2 port=5432\n");
+        assertThat(directory.toFile().list()).containsExactly("databases.ini");
+    }
+
+    @Test
+    void all_but_hosts_and_ports_stays_also_mode_and_link() throws IOException {
+        Path real = Files.writeString(directory.resolve("real"), """
+                \uFEFF; für alle: host=db1\r
+                app = pool_size=20 host=db1,db3 port = 1\r
+
+                  'my shop'=connect_query='SET x = ''host=db1''' password=a=b
+                [users]
+                app = pool_mode=session
+                %include more.ini""");
+        Files.setPosixFilePermissions(real, PosixFilePermissions.fromString("rw-r-----"));
+        Path link = Files.createSymbolicLink(directory.resolve("link"), real);
+
+        assertThat(new DatabasesFile(link).pointAt(DB2)).isTrue();
+
+        assertThat(Files.readString(real, UTF_8)).isEqualTo("""
+                ; für alle: host=db1\r
+                app = host=db2 port=5433 pool_size=20\r
+
+                'my shop' = host=db2 port=5433 connect_query='SET x = ''host=db1''' password=a=b
+                [users]
+                app = pool_mode=session
+                %include more.ini""");
+        assertThat(link).isSymbolicLink();
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(real)))
+                .isEqualTo("rw-r-----");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            app password=secret            | line 2 names no database: allowed is NAME = KEY=VALUE
+            app = password='secret         | line 2 of database app is not understood from character 6 on
+            app = password=secret ; so     | line 2 of database app is not understood from character 22 on
+            app = port=1\u00a0password=secret | line 2 of database app is not understood from character 6 on
+            ; app = password=secret        | names no database: allowed are lines such as
+            """)
+    void what_is_not_understood_is_named_without_its_values_and_stays(String line, String message) throws IOException {
+        Path path = Files.writeString(directory.resolve("databases.ini"), "[databases]\n" + line + "\n");
+
+        assertThatThrownBy(() -> new DatabasesFile(path).pointAt(DB2))
+                .hasMessageStartingWith(path + ": " + message)
+                .hasMessageNotContaining("secret");
+        assertThat(path).content().contains(line);
+    }
+}

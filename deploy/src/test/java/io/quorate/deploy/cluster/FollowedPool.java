@@ -1,0 +1,143 @@
+package io.quorate.deploy.cluster;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.consensus.ports.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+
+/** The real PgBouncer in transaction mode with the packaged {@code clusterctl follow}, set up as the manual says. Closing it ends all that it started. */
+final class FollowedPool implements AutoCloseable {
+    static final Duration SOON = Duration.ofSeconds(40);
+
+    private static final String SETTINGS = """
+            [pgbouncer]
+            listen_addr = 127.0.0.1
+            listen_port = %1$d
+            unix_socket_dir = %2$s
+            auth_type = md5
+            auth_file = %2$s/userlist.txt
+            pool_mode = transaction
+            server_login_retry = 0.2
+            ignore_startup_parameters = extra_float_digits
+            log_connections = 0
+            log_disconnections = 0
+            %%include %2$s/databases.ini
+            """;
+
+    private final LocalCluster cluster;
+    private final Path folder;
+    private final Path home;
+    private final int port = FreePorts.next();
+    private final String password;
+    private final Deque<ForeignProgram> started = new ArrayDeque<>();
+    private final Runnable onExit = this::endPrograms;
+
+    FollowedPool(LocalCluster cluster) throws IOException {
+        this.cluster = cluster;
+        this.folder = Files.createTempDirectory("quorate").toRealPath();
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        this.home = ServerAccount.newDirectory(folder);
+        this.password = cluster.succeed("uri").stdout().strip().replaceFirst("postgresql://app:([^@]*)@.*", "$1");
+        Leftovers.add(onExit);
+    }
+
+    /** It is told of one agent only, and learns the others. */
+    ForeignProgram startFollower(String... options) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                cluster.directory.resolve("dist/bin/clusterctl").toString(),
+                "follow",
+                "--pgbouncer",
+                "--file=" + home.resolve("databases.ini"),
+                "--socket=" + home.resolve(".s.PGSQL." + port),
+                "--access=" + Question.access(cluster.directory),
+                "--endpoints=127.0.0.1:" + cluster.apiPort("n1")));
+        command.addAll(List.of(options));
+        // With options of its own, as its unit has them, it leaves no record of its classes anywhere.
+        return start(
+                ServerAccount.command(command),
+                Map.of(
+                        "JAVA_HOME",
+                        requireNonNull(System.getProperty("java.home")),
+                        "CLUSTERCTL_JAVA_OPTS",
+                        "-Xmx48m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData"));
+    }
+
+    /** Once its follower has written the file; returns when that steers it. */
+    ForeignProgram startPgBouncer(ForeignProgram follower) throws IOException {
+        Waiting.until("the file is there", SOON, () -> Files.exists(home.resolve("databases.ini")), this::describe);
+        Path users = Files.writeString(home.resolve("userlist.txt"), "\"app\" \"" + password + "\"\n");
+        Path settings = Files.writeString(home.resolve("pgbouncer.ini"), SETTINGS.formatted(port, home));
+        Files.setOwner(users, Files.getOwner(home));
+        Files.setOwner(settings, Files.getOwner(home));
+        ForeignProgram pgBouncer = start(
+                ServerAccount.command(List.of(ForeignProgram.find("pgbouncer").toString(), settings.toString())),
+                Map.of());
+        awaitWords(follower, "PgBouncer leads to");
+        return pgBouncer;
+    }
+
+    /** Until it gets SIGALRM, which ends it as its time would. */
+    ForeignProgram startPgbench(String... options) throws IOException {
+        List<String> command = new ArrayList<>(
+                List.of(LocalCluster.postgresPrograms().resolve("pgbench").toString(), "-h", "127.0.0.1", "-U", "app"));
+        command.addAll(List.of("-p", String.valueOf(port)));
+        command.addAll(List.of(options));
+        command.add("app");
+        return start(command, Map.of("PGPASSWORD", password, "LC_ALL", "C"));
+    }
+
+    private ForeignProgram start(List<String> command, Map<String, String> environment) throws IOException {
+        Path directory = Files.createDirectory(folder.resolve("program" + started.size()));
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+        started.push(ForeignProgram.start(command, environment, directory));
+        return started.element();
+    }
+
+    /** Without statements that are prepared on a server: the next transaction may have another one. */
+    String jdbcUrl(Duration patience) {
+        return cluster.jdbcUrlAt(port, patience) + "&prepareThreshold=0";
+    }
+
+    /** Of the server that a new client's transaction runs on; 0 when it does not within two seconds. */
+    int serverPort() {
+        try (ServerProbe probe = new ServerProbe(jdbcUrl(Duration.ofSeconds(2)))) {
+            return Integer.parseInt(requireNonNull(probe.value("SELECT inet_server_port()")));
+        } catch (SQLException pausedOrLost) {
+            return 0;
+        }
+    }
+
+    void awaitServer(String node) {
+        Waiting.until(
+                "the pool leads to " + node, SOON, () -> serverPort() == cluster.postgresPort(node), this::describe);
+    }
+
+    void awaitWords(ForeignProgram program, String words) {
+        Waiting.until(words, SOON, () -> program.describe().contains(words), this::describe);
+    }
+
+    String describe() {
+        return String.join("\n", started.stream().map(ForeignProgram::describe).toList());
+    }
+
+    private void endPrograms() {
+        started.forEach(ForeignProgram::close);
+    }
+
+    @Override
+    public void close() throws IOException {
+        endPrograms();
+        Leftovers.forget(onExit);
+        LocalCluster.remove(folder);
+    }
+}

@@ -1,0 +1,280 @@
+package io.quorate.deploy.cluster;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Clients of the real PgBouncer, which {@code clusterctl follow} steers, while the primary moves and while things die. */
+@ExtendWith(SharedCluster.class)
+class PgBouncerIT {
+    private static final String PAUSED = "PAUSE command issued";
+    private static final String RESUMED = "RESUME command issued";
+    private static final String HISTORY = "SELECT count(*) FROM pgbench_history";
+
+    @Test
+    void a_switchover_fails_no_transaction(Incident incident) throws IOException, SQLException {
+        switchOverUnderPgbench(incident.cluster(), 1);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_hundred_switchovers_fail_no_transaction(Incident incident) throws IOException, SQLException {
+        switchOverUnderPgbench(incident.cluster(), Integer.getInteger("pool.switchovers", 100));
+    }
+
+    /** One pgbench keeps its connections, the other has a new one for each transaction. */
+    private static void switchOverUnderPgbench(LocalCluster cluster, int switchovers) throws IOException, SQLException {
+        try (FollowedPool pool = new FollowedPool(cluster)) {
+            ForeignProgram follower = pool.startFollower();
+            pool.startPgBouncer(follower);
+            assertThat(pool.startPgbench("-i", "-q").awaitExitCode(FollowedPool.SOON))
+                    .as(pool.describe())
+                    .isZero();
+            List<ForeignProgram> loads = List.of(
+                    pool.startPgbench("-n", "-T", "7200", "-c", "4", "-R", "40"),
+                    pool.startPgbench("-n", "-T", "7200", "-c", "2", "-R", "5", "-C"));
+            for (int turn = 1; turn <= switchovers; turn++) {
+                awaitTransactions(pool);
+                awaitCoordinator(cluster);
+                ProgramRun run = ask(cluster, "switchover", "--yes");
+                assertThat(run.exitCode()).as(turn + ": " + run.output()).isZero();
+            }
+            awaitTransactions(pool);
+            long acknowledged = 0;
+            for (ForeignProgram load : loads) {
+                load.signal("ALRM");
+                assertThat(load.awaitExitCode(FollowedPool.SOON))
+                        .as(pool.describe())
+                        .isZero();
+                assertThat(load.describe()).doesNotContain("error", "abort");
+                acknowledged +=
+                        numbers(load, "actually processed: ([0-9]+)").get(0).longValue();
+            }
+            assertThat(history(pool)).isEqualTo(acknowledged);
+            tellPauses(numbers(follower, "resumed after ([0-9]+) ms"), switchovers, acknowledged);
+        }
+    }
+
+    /** It moves off the node of a new primary, and the outcome of a command that meets that move is not known. */
+    private static void awaitCoordinator(LocalCluster cluster) {
+        cluster.await(
+                "another node than the primary coordinates",
+                Incident.STREAMS,
+                now -> now.isQuorum() && !now.primary().orElse("").equals(now.coordinator()));
+    }
+
+    private static void tellPauses(List<Double> millis, int switchovers, long transactions) {
+        assertThat(millis).as("one pause for each switchover").hasSize(switchovers);
+        System.out.printf(
+                "%d switchovers behind PgBouncer, %d transactions, none failed; paused for %.0f ms (median), %.0f to %.0f%n",
+                switchovers,
+                transactions,
+                Pairs.median(millis),
+                millis.stream().min(Double::compare).orElseThrow(),
+                millis.stream().max(Double::compare).orElseThrow());
+    }
+
+    @Test
+    @Tag("slow")
+    void transactions_that_hang_on_a_lost_host_are_ended_and_the_pool_leads_to_its_successor(Incident incident)
+            throws IOException, SQLException {
+        LocalCluster cluster = incident.cluster();
+        try (FollowedPool pool = new FollowedPool(cluster)) {
+            ForeignProgram follower = pool.startFollower();
+            pool.startPgBouncer(follower);
+            try (Connection hanging = begin(pool)) {
+                cluster.succeed("freeze", incident.primary(), "host");
+
+                pool.awaitWords(follower, "ended all connections of database app");
+                assertThatThrownBy(hanging::commit).isInstanceOf(SQLException.class);
+                pool.awaitServer(awaitSuccessor(incident));
+            } finally {
+                cluster.succeed("thaw", incident.primary());
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_transaction_that_does_not_end_holds_the_switchover_up_for_the_drain_only(Incident incident)
+            throws IOException, SQLException {
+        LocalCluster cluster = incident.cluster();
+        try (FollowedPool pool = new FollowedPool(cluster)) {
+            pool.startPgBouncer(pool.startFollower("--drain=1s"));
+            try (Connection endless = begin(pool)) {
+                ProgramRun run = ask(cluster, "switchover", "--yes");
+
+                assertThat(run.exitCode()).as(run.output()).isZero();
+                assertThat(run.stderr()).contains("pausing the pool of " + ServerAccount.name() + "@");
+                assertThatThrownBy(endless::commit).isInstanceOf(SQLException.class);
+            }
+            pool.awaitServer(awaitSuccessor(incident));
+            assertThat(ask(cluster, "events").stdout()).contains("its transactions did not end within 1000 ms");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_follower_that_is_killed_leaves_no_pause(Incident incident) throws IOException, SQLException {
+        duringPause(incident, List.of(), (pool, follower) -> {
+            follower.signal("KILL");
+            pool.awaitWords(follower, "its guard has resumed PgBouncer");
+            pool.startFollower();
+            pool.awaitServer(awaitSuccessor(incident));
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void a_follower_that_hangs_leaves_no_pause(Incident incident) throws IOException, SQLException {
+        duringPause(incident, List.of("--drain=3s", "--max-pause=4s"), (pool, follower) -> {
+            follower.signal("STOP");
+            try {
+                pool.awaitWords(follower, "its guard has resumed PgBouncer");
+            } finally {
+                follower.signal("CONT");
+            }
+            pool.awaitServer(awaitSuccessor(incident));
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void the_primarys_agent_that_is_killed_leaves_no_pause(Incident incident) throws IOException, SQLException {
+        duringPause(incident, List.of(), (pool, follower) -> {
+            incident.cluster().crash(incident.primary(), "agent");
+            pool.awaitServer(awaitSuccessor(incident));
+            incident.cluster().start(incident.primary());
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void a_switchover_that_is_called_off_leaves_no_pause(Incident incident) throws IOException, SQLException {
+        String target = incident.standbys().get(0);
+        duringPause(incident, List.of(), (pool, follower) -> {
+            incident.cluster().crash(target, "host");
+            pool.awaitWords(follower, "resumed after");
+            pool.awaitServer(incident.primary());
+            assertThat(incident.cluster().status().epoch())
+                    .isEqualTo(incident.before().epoch());
+            incident.cluster().start(target);
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void the_stop_of_the_primarys_node_fails_no_transaction(Incident incident) throws IOException, SQLException {
+        try (FollowedPool pool = new FollowedPool(incident.cluster())) {
+            ForeignProgram follower = pool.startFollower();
+            pool.startPgBouncer(follower);
+            try (ServerProbe session = new ServerProbe(pool.jdbcUrl(FollowedPool.SOON))) {
+                assertThat(session.value("SELECT 1")).isEqualTo("1");
+                CompletableFuture<ProgramRun> stop =
+                        CompletableFuture.supplyAsync(() -> incident.cluster().stop(incident.primary()));
+                String old = String.valueOf(incident.cluster().postgresPort(incident.primary()));
+                while (!stop.isDone() && old.equals(session.value("SELECT inet_server_port(), pg_sleep(0.02)"))) {
+                    assertThat(session.isWritable()).isTrue();
+                }
+
+                assertThat(stop.join().output()).contains("handed over to");
+                assertThat(session.value("SELECT inet_server_port()")).isNotEqualTo(old);
+            } finally {
+                incident.cluster().start(incident.primary());
+            }
+        }
+    }
+
+    private interface Fault {
+        void strike(FollowedPool pool, ForeignProgram follower) throws IOException;
+    }
+
+    /** An open transaction makes the pause of a switchover last. */
+    private static void duringPause(Incident incident, List<String> options, Fault fault)
+            throws IOException, SQLException {
+        try (FollowedPool pool = new FollowedPool(incident.cluster())) {
+            ForeignProgram follower =
+                    pool.startFollower((options.isEmpty() ? List.of("--drain=10s") : options).toArray(String[]::new));
+            ForeignProgram pgBouncer = pool.startPgBouncer(follower);
+            Connection open = begin(pool);
+            try {
+                CompletableFuture<ProgramRun> switchover = CompletableFuture.supplyAsync(() -> ask(
+                        incident.cluster(),
+                        "switchover",
+                        "--yes",
+                        "--to",
+                        incident.standbys().get(0)));
+                pool.awaitWords(pgBouncer, PAUSED);
+
+                fault.strike(pool, follower);
+
+                assertThat(switchover).succeedsWithin(LocalCluster.STANDS);
+                String log = pgBouncer.describe();
+                assertThat(log.lastIndexOf(RESUMED)).as(log).isGreaterThan(log.lastIndexOf(PAUSED));
+            } finally {
+                InsertLoad.closeQuietly(open);
+            }
+        }
+    }
+
+    private static Connection begin(FollowedPool pool) throws SQLException {
+        Connection connection = DriverManager.getConnection(pool.jdbcUrl(FollowedPool.SOON));
+        connection.setAutoCommit(false);
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("SELECT 1");
+        }
+        return connection;
+    }
+
+    private static String awaitSuccessor(Incident incident) {
+        return incident.cluster()
+                .await(
+                        "another primary",
+                        Incident.WRITABLE,
+                        now -> now.primary()
+                                .filter(name -> !name.equals(incident.primary()))
+                                .isPresent())
+                .primary()
+                .orElseThrow();
+    }
+
+    private static ProgramRun ask(LocalCluster cluster, String... arguments) {
+        List<String> endpoints = cluster.names().stream()
+                .map(name -> "127.0.0.1:" + cluster.apiPort(name))
+                .toList();
+        return Question.ask(cluster.directory, String.join(",", endpoints), arguments);
+    }
+
+    private static void awaitTransactions(FollowedPool pool) throws SQLException {
+        long before = history(pool);
+        Waiting.until("pgbench goes on", FollowedPool.SOON, () -> history(pool) > before + 10, pool::describe);
+    }
+
+    private static long history(FollowedPool pool) throws SQLException {
+        try (ServerProbe probe = new ServerProbe(pool.jdbcUrl(FollowedPool.SOON))) {
+            return Long.parseLong(requireNonNull(probe.value(HISTORY)));
+        } catch (SQLException e) {
+            throw new SQLException(pool.describe(), e);
+        }
+    }
+
+    private static List<Double> numbers(ForeignProgram program, String pattern) {
+        return Pattern.compile(pattern)
+                .matcher(program.describe())
+                .results()
+                .map(found -> Double.parseDouble(found.group(1)))
+                .toList();
+    }
+}
