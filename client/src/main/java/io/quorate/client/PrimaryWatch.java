@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PrimaryWatch implements AutoCloseable {
     private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
+    /** A connection has to be made before, by TLS, and each host may be busy. */
+    private static final Duration FOR_FIRST_NEWS = Duration.ofSeconds(20);
+
     private static final Duration AGAIN = Duration.ofMillis(500);
     private static final Duration AGAIN_AFTER_REFUSAL = Duration.ofSeconds(5);
 
@@ -115,7 +118,7 @@ public final class PrimaryWatch implements AutoCloseable {
             if (call == null) {
                 open();
             } else {
-                end("silent for " + LONGEST_SILENCE.toSeconds() + " s", false);
+                end(CallEnd.LATE, false);
             }
         }
 
@@ -123,7 +126,7 @@ public final class PrimaryWatch implements AutoCloseable {
             ClientCall<PoolReport, PrimaryNews> opened =
                     channels.to(endpoint).newCall(PoolServiceGrpc.getFollowPrimaryMethod(), CallOptions.DEFAULT);
             call = opened;
-            due = System.nanoTime() + LONGEST_SILENCE.toNanos();
+            due = System.nanoTime() + FOR_FIRST_NEWS.toNanos();
             opened.start(
                     new ClientCall.Listener<>() {
                         @Override

@@ -9,6 +9,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Clients of the real PgBouncer, which {@code clusterctl follow} steers, while the primary moves and while things die. */
 @ExtendWith(SharedCluster.class)
 class PgBouncerIT {
+    private static final int MOST_FAILURES = 5;
     private static final String PAUSED = "PAUSE command issued";
     private static final String RESUMED = "RESUME command issued";
     private static final String HISTORY = "SELECT count(*) FROM pgbench_history";
@@ -45,12 +47,7 @@ class PgBouncerIT {
             List<ForeignProgram> loads = List.of(
                     pool.startPgbench("-n", "-T", "7200", "-c", "4", "-R", "40"),
                     pool.startPgbench("-n", "-T", "7200", "-c", "2", "-R", "5", "-C"));
-            for (int turn = 1; turn <= switchovers; turn++) {
-                awaitTransactions(pool);
-                awaitCoordinator(cluster);
-                ProgramRun run = ask(cluster, "switchover", "--yes");
-                assertThat(run.exitCode()).as(turn + ": " + run.output()).isZero();
-            }
+            List<String> failed = switchOver(cluster, pool, switchovers);
             awaitTransactions(pool);
             long acknowledged = 0;
             for (ForeignProgram load : loads) {
@@ -64,7 +61,23 @@ class PgBouncerIT {
             }
             assertThat(history(pool)).isEqualTo(acknowledged);
             tellPauses(numbers(follower, "resumed after ([0-9]+) ms"), switchovers, acknowledged);
+            assertThat(failed).as("switchovers that failed").isEmpty();
         }
+    }
+
+    /** One that fails is told of, and repeated: what has become of the transactions is of interest all the more. */
+    private static List<String> switchOver(LocalCluster cluster, FollowedPool pool, int count) throws SQLException {
+        List<String> failed = new ArrayList<>();
+        for (int turn = 1; turn <= count + failed.size(); turn++) {
+            awaitTransactions(pool);
+            awaitCoordinator(cluster);
+            ProgramRun run = ask(cluster, "switchover", "--yes");
+            if (run.exitCode() != 0) {
+                failed.add(turn + ": " + run.output());
+                assertThat(failed).hasSizeLessThan(MOST_FAILURES);
+            }
+        }
+        return failed;
     }
 
     /** It moves off the node of a new primary, and the outcome of a command that meets that move is not known. */
@@ -76,7 +89,7 @@ class PgBouncerIT {
     }
 
     private static void tellPauses(List<Double> millis, int switchovers, long transactions) {
-        assertThat(millis).as("one pause for each switchover").hasSize(switchovers);
+        assertThat(millis).as("a pause for each switchover").hasSizeGreaterThanOrEqualTo(switchovers);
         System.out.printf(
                 "%d switchovers behind PgBouncer, %d transactions, none failed; paused for %.0f ms (median), %.0f to %.0f%n",
                 switchovers,
