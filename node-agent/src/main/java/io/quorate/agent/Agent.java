@@ -5,6 +5,7 @@ import io.quorate.agent.api.ApiIdentity;
 import io.quorate.agent.api.ApiServer;
 import io.quorate.agent.api.CheckCalls;
 import io.quorate.agent.api.ClusterService;
+import io.quorate.agent.api.ClusterViews;
 import io.quorate.agent.api.ListenException;
 import io.quorate.agent.api.Newcomers;
 import io.quorate.agent.api.RecoveryCalls;
@@ -28,6 +29,8 @@ import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.loop.LoopThreads;
 import io.quorate.agent.loop.NodeParts;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.page.Page;
+import io.quorate.agent.page.Sight;
 import io.quorate.agent.peer.GroupWatch;
 import io.quorate.agent.peer.Participations;
 import io.quorate.agent.peer.PeerChannels;
@@ -171,7 +174,7 @@ public final class Agent implements AutoCloseable {
         PeerService peers = new PeerService(log, board, channels, answers(founding, log, board), group);
         founding.stopAnswering();
         openApi(List.of(peers, cluster));
-        openHttp(new NodeSnapshots(identity(), exchange, clock, log));
+        openHttp(new NodeSnapshots(identity(), exchange, clock, log), cluster.views());
         begin(loop, exchange);
     }
 
@@ -206,10 +209,11 @@ public final class Agent implements AutoCloseable {
         opened(ApiServer.start(address, "listen.api", services, transport.connections()));
     }
 
-    private void openHttp(NodeSnapshots snapshot) throws ListenException {
+    private void openHttp(NodeSnapshots snapshot, ClusterViews views) throws ListenException {
         Optional<Address> address = config.listen().http();
         if (address.isPresent()) {
-            opened(HttpServer.start(address.get().toSocketAddress(), "listen.http", new Answers(snapshot)));
+            Page page = opened(Page.start(identity(), () -> Sight.of(views.now(), views::vantage), System::nanoTime));
+            opened(HttpServer.start(address.get().toSocketAddress(), "listen.http", new Answers(snapshot, page)));
         }
     }
 

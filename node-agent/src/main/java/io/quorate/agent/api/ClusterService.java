@@ -153,6 +153,11 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.answers = new StatusAnswer(identity.cluster());
     }
 
+    /** What its answers are made of, for whoever must not disagree with them. */
+    public ClusterViews views() {
+        return views;
+    }
+
     @Override
     public void getStatus(GetStatusRequest request, StreamObserver<ClusterStatus> reply) {
         Answers.send(

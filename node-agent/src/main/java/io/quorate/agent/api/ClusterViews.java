@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** Takes views of the cluster, as this node knows it. Thread-safe. */
-final class ClusterViews {
+public final class ClusterViews {
     private static final int MISSED_REPORTS = 3;
     private static final Duration LEAST_REACHABLE_WITHIN = Duration.ofSeconds(2);
 
@@ -35,11 +35,11 @@ final class ClusterViews {
         notePending(log.applied());
     }
 
-    ClusterView now() {
+    public ClusterView now() {
         return new ClusterView(log.applied().state(), board.all(), reachableWithin);
     }
 
-    AnswerSource vantage(boolean isConfirmed) {
+    public AnswerSource vantage(boolean isConfirmed) {
         Optional<Duration> pendingFor =
                 pending.map(seen -> Duration.ofNanos(Math.max(0, nanoTime.getAsLong() - seen.since)));
         Leadership seen = log.leadership();

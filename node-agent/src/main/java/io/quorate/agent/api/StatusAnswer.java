@@ -30,15 +30,15 @@ import io.quorate.proto.v1.SettingsHistory;
 import io.quorate.proto.v1.StatusSource;
 
 /** Builds the answers to "how is the cluster" out of a view. Pure. */
-final class StatusAnswer {
+public final class StatusAnswer {
     private final String configuredCluster;
 
     /** @param configuredCluster the name to give before the cluster is founded */
-    StatusAnswer(String configuredCluster) {
+    public StatusAnswer(String configuredCluster) {
         this.configuredCluster = configuredCluster;
     }
 
-    ClusterStatus status(ClusterView view, AnswerSource vantage) {
+    public ClusterStatus status(ClusterView view, AnswerSource vantage) {
         ClusterState state = view.state();
         ClusterStatus.Builder status = ClusterStatus.newBuilder()
                 .setCluster(name(state))
@@ -61,7 +61,7 @@ final class StatusAnswer {
         return status.build();
     }
 
-    ClusterHistory history(ClusterView view, AnswerSource vantage) {
+    public ClusterHistory history(ClusterView view, AnswerSource vantage) {
         ClusterHistory.Builder history =
                 ClusterHistory.newBuilder().setCluster(name(view.state())).setSource(source(vantage));
         view.state().history().forEach(promotion -> history.addPromotions(ModelCodec.toProto(promotion)));

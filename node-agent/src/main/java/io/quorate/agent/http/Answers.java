@@ -17,18 +17,29 @@ public final class Answers {
     private static final String GET = "GET";
 
     private final Supplier<NodeSnapshot> sights;
+    private final Site site;
     private final Map<String, HealthCheck> checks = new LinkedHashMap<>();
     private final Map<String, Document> documents = new LinkedHashMap<>();
 
-    /** @param sights takes one from memory */
+    /** Without a site for people. */
     public Answers(Supplier<NodeSnapshot> sights) {
+        this(sights, (path, parameters) -> Optional.empty());
+    }
+
+    /** @param sights takes one from memory */
+    public Answers(Supplier<NodeSnapshot> sights, Site site) {
         this.sights = sights;
+        this.site = site;
         for (HealthCheck check : HealthChecks.ALL) {
             check.paths().forEach(path -> checks.put(path, check));
         }
         for (Document document : Document.ALL) {
             documents.put(document.path(), document);
         }
+    }
+
+    Site site() {
+        return site;
     }
 
     /** @param target path and query, as the request has them */
@@ -83,7 +94,7 @@ public final class Answers {
         return Answer.sentence(
                 Answer.UNKNOWN_PATH,
                 "'" + path + "' is not known: allowed is " + String.join(" ", checks.keySet()) + " "
-                        + String.join(" ", documents.keySet()));
+                        + String.join(" ", documents.keySet()) + " " + Site.PATH);
     }
 
     private static Answer check(

@@ -51,6 +51,7 @@ final class Connections extends ChannelInitializer<SocketChannel> {
         channel.pipeline()
                 .addLast(new AgentCheck(answers, LONGEST_LINE))
                 .addLast(new HttpServerCodec(LONGEST_LINE, LONGEST_HEADERS, LONGEST_HEADERS))
+                .addLast(new SiteRequest(answers.site()))
                 .addLast(new OneRequest(answers));
     }
 

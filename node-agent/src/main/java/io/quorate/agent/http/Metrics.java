@@ -6,6 +6,8 @@ import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Timeline;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,6 +32,7 @@ final class Metrics {
     static String of(NodeSnapshot snapshot) {
         Metrics metrics = new Metrics(snapshot);
         metrics.cluster();
+        metrics.durability();
         metrics.lease();
         metrics.server();
         snapshot.status().ifPresent(metrics::backups);
@@ -62,6 +65,19 @@ final class Metrics {
                 "quorate_is_coordinator",
                 "1 on the node that leads the log.",
                 snapshot.leadership().leader().filter(snapshot.node()::equals).isPresent());
+    }
+
+    private void durability() {
+        ClusterState state = snapshot.state();
+        int wanted = state.settings().durability() == Durability.ASYNC
+                ? 0
+                : state.settings().acknowledgements();
+        add(
+                "quorate_acknowledgements_missing",
+                "Standbys that each write is to be on, and is not; absent until the epoch is established.",
+                state.established()
+                        .map(sync -> sync.isAlone() ? 0 : sync.members().size() - sync.promises() + 1)
+                        .map(inForce -> Math.max(0, wanted - inForce)));
     }
 
     private void lease() {

@@ -101,7 +101,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule http_knows_nothing_that_acts = noClasses()
             .that()
-            .resideInAPackage("io.quorate.agent.http..")
+            .resideInAnyPackage("io.quorate.agent.http..", "io.quorate.agent.page..")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(

@@ -6,6 +6,8 @@ import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
@@ -29,6 +31,7 @@ class MetricsTest {
 
         assertThat(linesOf(snapshot, "quorate_"))
                 .containsExactly(
+                        "quorate_acknowledgements_missing 0.0",
                         "quorate_epoch 1.0",
                         "quorate_guard_alive 1.0",
                         "quorate_has_leader 1.0",
@@ -44,6 +47,18 @@ class MetricsTest {
                         "quorate_renewal_worst_seconds 0.031",
                         "quorate_status_age_seconds 0.1",
                         "quorate_timeline 2.0");
+    }
+
+    @Test
+    void a_primary_that_is_alone_misses_an_acknowledgement_unless_none_is_wanted() {
+        ClusterState async = ClusterStates.healthy();
+        ClusterState alone = async.change().settings(ClusterSettings.DEFAULT).build();
+
+        assertThat(linesOf(NodeSnapshotBuilder.primary().state(alone), "quorate_ack"))
+                .containsExactly("quorate_acknowledgements_missing 1.0");
+        assertThat(linesOf(NodeSnapshotBuilder.primary().state(async), "quorate_ack"))
+                .containsExactly("quorate_acknowledgements_missing 0.0");
+        assertThat(linesOf(NodeSnapshotBuilder.successor(), "quorate_ack")).isEmpty();
     }
 
     @Test

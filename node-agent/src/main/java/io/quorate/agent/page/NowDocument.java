@@ -1,0 +1,91 @@
+package io.quorate.agent.page;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.agent.api.ApiIdentity;
+import io.quorate.agent.decision.Wording;
+import io.quorate.agent.http.Site;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.Remarks;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.Member;
+import java.util.Optional;
+
+/** How the cluster is now. What is not known is absent. Pure. */
+final class NowDocument {
+    private NowDocument() {}
+
+    static ObjectNode of(ApiIdentity identity, Sight sight, Arrivals arrivals) {
+        ClusterState state = sight.state();
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        json.put("cluster", identity.cluster())
+                .put("node", identity.node().name())
+                .put("version", identity.agentVersion())
+                .put("in_touch", sight.isInTouch())
+                .put("paused", state.pause().holdsDecisions())
+                .put("events", state.decisions().count());
+        sight.source().leader().ifPresent(leader -> json.put("coordinator", leader.name()));
+        state.switchover().ifPresent(pending -> json.put("under_way", Wording.pending(pending)));
+        Verdict verdict = Verdict.of(sight);
+        json.put("writes", Wording.word(verdict.writes()))
+                .put("headline", verdict.headline())
+                .put("detail", verdict.detail());
+        ArrayNode problems = json.putArray("problems");
+        Trouble.all(sight).forEach(trouble -> problem(problems.addObject(), trouble));
+        ArrayNode nodes = json.putArray("nodes");
+        state.members().values().forEach(member -> node(nodes.addObject(), member, sight.view()));
+        state.lease().ifPresent(lease -> lease(json.putObject("lease"), lease, sight.view()));
+        Commits commits = Commits.of(state);
+        json.putObject("commits").put("tone", Wording.word(commits.tone())).put("words", commits.words());
+        Backups.write(json.putObject("backups"), sight.view());
+        Epochs.write(json.putArray("epochs"), state, arrivals);
+        return json;
+    }
+
+    private static void problem(ObjectNode json, Trouble trouble) {
+        trouble.node().ifPresent(node -> json.put("node", node.name()));
+        json.put("tone", Wording.word(trouble.tone()))
+                .put("what", trouble.what())
+                .put("remedy", trouble.remedy());
+        ArrayNode commands = json.putArray("commands");
+        trouble.commands()
+                .forEach(command ->
+                        commands.addObject().put("line", command.line()).put("remark", command.remark()));
+    }
+
+    /** What a node did when it was last heard is no answer to what it does now. */
+    private static void node(ObjectNode json, Member member, ClusterView view) {
+        Optional<NodeStatus> status = view.fresh(member.id());
+        NodeRole role = member.isData() ? status.map(NodeStatus::role).orElse(NodeRole.UNKNOWN) : NodeRole.WITNESS;
+        json.put("name", member.id().name())
+                .put("role", Wording.word(role))
+                .put("state", status.map(said -> Wording.word(said.state())).orElse("unreachable"));
+        if (member.isData()) {
+            json.put("priority", member.priority());
+        }
+        view.seen(member.id())
+                .flatMap(seen -> seen.status().httpUrl())
+                .ifPresent(url -> json.put("page", url + Site.PATH));
+        view.lagOf(member.id()).ifPresent(lag -> json.put("lag_bytes", lag));
+        status.flatMap(NodeStatus::timeline).ifPresent(timeline -> json.put("timeline", timeline.number()));
+        status.flatMap(NodeStatus::operation).ifPresent(text -> json.put("operation", Discretion.ofRule(text)));
+        if (view.state().isInMaintenance(member.id())) {
+            json.put("operation", "in maintenance");
+        }
+        status.map(NodeStatus::remarks).filter(Remarks::restartWaits).ifPresent(remarks -> {
+            ArrayNode settings = json.putArray("restart_for");
+            remarks.problems().forEach(text -> Discretion.awaitingRestart(text).ifPresent(settings::add));
+        });
+    }
+
+    private static void lease(ObjectNode json, Lease lease, ClusterView view) {
+        json.put("holder", lease.holder().name())
+                .put("epoch", lease.epoch().number())
+                .put("duration_ms", lease.duration().toMillis());
+        view.leaseRemaining().ifPresent(left -> json.put("remaining_ms", left.toMillis()));
+    }
+}

@@ -1,0 +1,162 @@
+// One function for each section, from the agent's document to elements. `uptime` is the agent's, now.
+
+const hasPage = (node, now) => node.name !== now.node && /^http:\/\//.test(node.page ?? '');
+const harmful = now => gathered(now.problems).filter(problem => problem.tone !== 'good');
+const heading = (title, now) => element('h2', title, !now.in_touch && `, as far as ${now.node} knows`);
+
+function toneOf(now) {
+  return {yes: harmful(now).length ? 'warn' : 'good', no: 'bad', not_known: 'unknown'}[now.writes];
+}
+
+function otherPages(now) {
+  const links = now.nodes.filter(node => hasPage(node, now)).map(node => element('a', {href: node.page}, node.name));
+  return links.length > 0 && element('p', 'Ask another node:', links);
+}
+
+// An age where this agent saw it happen, else what the clock of the deciding node said.
+function when(event, node, uptime) {
+  if (event.at_uptime_ms !== undefined) {
+    return element('time', {'data-at': event.at_uptime_ms}, ago(uptime - event.at_uptime_ms));
+  }
+  return event.told_at_ms !== undefined && element('time', `${stamp(event.told_at_ms)} by ${node}'s clock`);
+}
+
+// Only beside a primary that writes: else it would be taken for a word on the present trouble, of which the history knows nothing yet.
+function lastChange(now, uptime) {
+  const last = now.epochs[0];
+  if (!last || now.writes !== 'yes') return false;
+  if (last.loss === 'first') return element('p', 'No failover so far.');
+  const change = last.before && last.before !== last.primary ? `${last.before} → ${last.primary}` : `${last.primary} again`;
+  const time = when(last, last.primary, uptime);
+  return [
+    element('p', `Last change of primary: ${change}`, time && [', ', time]),
+    element('p', toned(...loss(last))),
+  ];
+}
+
+function verdict(now, uptime) {
+  const count = harmful(now).length;
+  return [
+    element('div.row', element('small', `${now.cluster} · seen from ${now.node}`),
+      toned(toneOf(now), count ? counted(count, 'problem') : 'no problems')),
+    element('h1', now.headline),
+    now.detail && element('p', now.detail),
+    now.under_way && element('p', now.under_way),
+    now.paused && element('p', toned('warn', 'Paused: no automatic failover')),
+    lastChange(now, uptime),
+    now.writes === 'not_known' && otherPages(now),
+  ];
+}
+
+// A page that was out of sight has not asked, and has no failure to tell.
+function silence(now, ms, hasFailed) {
+  if (!hasFailed) return element('h1', 'Asking the agent …');
+  if (!now) return [element('h1', 'No answer from the agent'), element('p', 'This page goes on asking.')];
+  return [
+    element('small', now.cluster),
+    element('h1', `No answer from ${now.node}`),
+    element('p', `Its agent, its host or your network is down. What stands below is ${span(ms)} old. This page goes on asking.`),
+    otherPages(now),
+  ];
+}
+
+// What several nodes say alike stands once.
+function gathered(all) {
+  const alike = new Map();
+  for (const problem of all) {
+    const key = JSON.stringify([problem.what, problem.remedy, problem.commands]);
+    alike.set(key, {...problem, node: [alike.get(key)?.node, problem.node].filter(Boolean).join(', ')});
+  }
+  return [...alike.values()];
+}
+
+function problems(now) {
+  const list = all => all.map(problem => element(`div.problem.${problem.tone === 'good' ? 'plain' : problem.tone}`,
+    element('p', problem.node && `${problem.node}: `, problem.what),
+    problem.remedy && element('p.remedy', problem.remedy),
+    problem.commands.map(each => command(each.line, each.remark))));
+  return now.problems.length > 0 && [heading(harmful(now).length ? 'Problems' : 'Notes', now), list(gathered(now.problems))];
+}
+
+function nodes(now) {
+  const tone = state => ['running', 'streaming'].includes(state) ? 'good'
+    : ['stopped', 'fenced', 'unreachable'].includes(state) ? 'bad' : 'warn';
+  const line = node => element('tr',
+    element('td', hasPage(node, now) ? element('a', {href: node.page}, node.name) : node.name, element('small', node.role)),
+    element('td', toned(tone(node.state), node.state.replace('_', ' ')), node.operation && element('small', node.operation)),
+    [node.lag_bytes === undefined ? '–' : bytes(node.lag_bytes), node.timeline ?? '–', node.priority ?? '–']
+      .map(value => element('td', value)));
+  const headings = ['node', 'state', 'lag', 'timeline', 'priority'].map(title => element('th', title));
+  return [heading('Nodes', now), element('table', element('tr', headings), now.nodes.map(line))];
+}
+
+// The bar and the time that is left are drawn by the page's tick.
+function lease(now) {
+  const held = now.lease ? `${now.lease.holder}, epoch ${now.lease.epoch}` : 'Nobody holds it';
+  const commits = now.commits.tone === 'good' ? now.commits.words : toned(now.commits.tone, now.commits.words);
+  return [
+    heading('Lease', now),
+    element('div.row', element('b', held), element('span', {id: 'left'})),
+    element('div.bar', element('div', {id: 'bar'})),
+    element('p', commits),
+  ];
+}
+
+// The share of the bar, its tone, and the same in words. `age` is that of the document.
+function leaseLeft(now, age, isStale) {
+  if (!now.lease) return [0, 'bad', ''];
+  const remaining = now.lease.remaining_ms;
+  if (isStale || (remaining === undefined && !now.paused)) return [0, 'unknown', 'time left not known'];
+  if (remaining === undefined) return [1, 'warn', 'held without renewals while paused'];
+  if (remaining === 0) return [0, 'bad', 'has run out'];
+  const left = Math.max(0, remaining - age);
+  return [left / now.lease.duration_ms, remaining < now.lease.duration_ms / 3 ? 'warn' : 'good', `${(left / 1000).toFixed(1)} s left`];
+}
+
+function backups(now) {
+  const known = now.backups;
+  const age = (ms, none) => ms === undefined ? toned('warn', none) : element('b', ago(ms));
+  return [
+    heading('Backups', now),
+    known.alarms.map(alarm => element('p', toned('bad', alarm.replace('_', ' ')))),
+    known.wanted
+      ? [row('Last proved backup', age(known.proof_age_ms, 'none')), row('Last backup', age(known.backup_age_ms, 'none known'))]
+      : element('p', 'Quorate makes none here. ', element('code', 'clusterctl backup setup'), ' turns them on.'),
+    known.dump_age_ms !== undefined && row('Last dump', age(known.dump_age_ms)),
+    known.archive_lag_bytes !== undefined && row('WAL not in the archive yet', bytes(known.archive_lag_bytes)),
+    known.work.map(work => element('p', element('small', work))),
+  ];
+}
+
+function restart(now) {
+  const waiting = now.nodes.filter(node => node.restart_for);
+  return waiting.length > 0 && [
+    element('h2', 'Settings that wait for a restart'),
+    waiting.map(node => element('p', element('b', node.name), ' ', element('code', node.restart_for.join(', ')))),
+    command('clusterctl restart --pending'),
+  ];
+}
+
+function epochs(now, uptime) {
+  const item = epoch => element(`li.${loss(epoch)[0]}`,
+    row([element('b', `Epoch ${epoch.epoch}: ${epoch.primary}`), element('small', ` timeline ${epoch.timeline}`)],
+      when(epoch, epoch.primary, uptime)),
+    element('p', epoch.reason),
+    element('p', toned(...loss(epoch))),
+    epoch.replaced_by !== undefined
+      && element('p', toned('warn', `Later the data were replaced by an upgrade or a restore, asked by ${epoch.replaced_by}`)));
+  return now.epochs.length > 0 && [heading('Epochs', now), element('ol', now.epochs.map(item))];
+}
+
+function event(told, uptime) {
+  return element('details', {'data-number': told.number},
+    element('summary.row',
+      element('span', element('b', `${told.node}:`), ` ${told.what}`, told.requested_by && `, asked by ${told.requested_by}`),
+      when(told, told.node, uptime)),
+    element('div',
+      element('p', told.rule ? [element('b', `Rule ${told.rule}`), told.rule_says && `: ${told.rule_says}`]
+        : told.requested_by ? 'No rule: somebody asked for it.' : 'No rule: the agent tells what has happened.'),
+      told.facts.length > 0 && element('ul', told.facts.map(fact => element('li', fact))),
+      element('small', `Event ${told.number}, epoch ${told.epoch}. The clock of ${told.node} said ${stamp(told.told_at_ms)}.`),
+      told.is_cut && command(`clusterctl explain ${told.number}`, 'has the whole text')));
+}
