@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
+import io.quorate.client.view.EpochBegin;
 import io.quorate.client.view.LsnText;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.Promotion;
@@ -8,13 +9,52 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** {@code clusterctl history}: every promotion, the oldest first. */
 public final class HistoryText {
     private static final List<String> HEADINGS =
             List.of("EPOCH", "NO", "PRIMARY", "TL", "FROM", "FORK LSN", "LOST", "REASON");
 
+    private static final int LAST_EPOCHS = 3;
+
     private HistoryText() {}
+
+    /** One line; none before the first promotion. */
+    static String lastChange(List<EpochBegin> epochs, Style style) {
+        if (epochs.isEmpty()) {
+            return "";
+        }
+        EpochBegin last = epochs.get(0);
+        String holder = last.promotion().getHolder();
+        String change = last.before()
+                .filter(before -> !before.equals(holder))
+                .map(before -> before + " -> " + holder)
+                .orElse(holder + " again");
+        return last.loss() == EpochBegin.Loss.FIRST
+                ? "no failover so far\n"
+                : "last change of primary: " + change + loss(last, style) + "\n";
+    }
+
+    static String lastEpochs(List<EpochBegin> epochs, Style style) {
+        return epochs.stream()
+                .limit(LAST_EPOCHS)
+                .map(epoch -> "  " + epoch.promotion().getEpoch() + "  "
+                        + epoch.promotion().getHolder() + "  "
+                        + epoch.promotion().getReason() + loss(epoch, style) + "\n")
+                .collect(Collectors.joining("", epochs.isEmpty() ? "" : "\nepochs:\n", ""));
+    }
+
+    private static String loss(EpochBegin epoch, Style style) {
+        String bytes = Quantities.bytes(epoch.promotion().getLostBytes());
+        return switch (epoch.loss()) {
+            case FIRST -> "";
+            case NOTHING -> "; no acknowledged write was lost";
+            case UNACKNOWLEDGED -> "; no acknowledged write was lost (" + bytes + " of other WAL given up)";
+            case NOT_KNOWN -> "; " + style.yellow("whether writes were lost is not known");
+            case WRITES -> "; " + style.red("at least " + bytes + " of WAL were lost");
+        };
+    }
 
     /** Lines, each ended by a line feed. */
     public static String table(ClusterHistory history, Style style) {

@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.view.BackupState;
+import io.quorate.client.view.WritablePrimary;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PauseState;
@@ -18,8 +19,12 @@ final class StatusHeader {
     }
 
     String render(ClusterStatus status) {
+        return agreed(status) + "\n" + details(status);
+    }
+
+    /** All but the first line. */
+    String details(ClusterStatus status) {
         StringBuilder lines = new StringBuilder();
-        lines.append(agreed(status)).append('\n');
         lines.append(new DurabilityText(style).render(status)).append('\n');
         lines.append(lease(status)).append('\n');
         Optional<BackupState> backups = BackupState.of(status);
@@ -38,7 +43,23 @@ final class StatusHeader {
         return lines.toString();
     }
 
-    private String agreed(ClusterStatus status) {
+    /** Who writes, as the agents' page begins. */
+    String verdict(ClusterStatus status) {
+        if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
+            return style.red("not known who writes: no majority confirmed this");
+        }
+        String holder = status.getLease().getHolder();
+        boolean isSilent = status.getMembersList().stream()
+                .anyMatch(member -> member.getMember().getName().equals(holder) && !member.getReachable());
+        if (isSilent) {
+            return style.red("not known who writes: " + holder + " holds the lease and does not report");
+        }
+        return WritablePrimary.obstacle(status)
+                .map(why -> style.red("nobody can write: " + why))
+                .orElse(style.bold(holder + " takes writes"));
+    }
+
+    String agreed(ClusterStatus status) {
         String primary = status.getPrimary().isEmpty() ? style.red("none") : style.bold(status.getPrimary());
         String paused = Words.isPaused(status.getPause())
                 .map(isPaused -> isPaused ? style.yellow("yes") : "no")

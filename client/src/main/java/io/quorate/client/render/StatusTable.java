@@ -1,10 +1,14 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
+import io.quorate.client.view.EpochBegin;
 import io.quorate.client.view.MemberRole;
 import io.quorate.client.view.MemberState;
 import io.quorate.client.view.MemberView;
+import io.quorate.client.view.WritablePrimary;
+import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.StatusSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -36,6 +40,34 @@ public final class StatusTable {
                 + "\n"
                 + table(members)
                 + width.fit(underWay(members) + new ProblemText(style).render(status));
+    }
+
+    /**
+     * For {@code --watch}, in the order of the agents' page: who writes and what the last change has cost, what is wrong, the members, the lease
+     * and backups, the last epochs.
+     *
+     * @param history empty when it could not be had
+     */
+    public String watched(ClusterStatus status, Optional<ClusterHistory> history) {
+        List<MemberView> members =
+                status.getMembersList().stream().map(MemberView::of).toList();
+        Optional<List<EpochBegin>> epochs =
+                history.map(known -> EpochBegin.of(known, status.getSettings().getDurability()));
+        StatusHeader header = new StatusHeader(style);
+        // Without a primary that writes, it would be taken for a word on the present trouble.
+        boolean isWritable = status.getSource() == StatusSource.STATUS_SOURCE_QUORUM
+                && WritablePrimary.obstacle(status).isEmpty();
+        String change = isWritable
+                ? epochs.map(known -> HistoryText.lastChange(known, style))
+                        .orElse("last change of primary: not known\n")
+                : "";
+        return width.fit(header.agreed(status) + "\n" + header.verdict(status) + "\n" + change
+                        + new ProblemText(style).render(status))
+                + "\n"
+                + table(members)
+                + width.fit(underWay(members) + "\n" + header.details(status)
+                        + epochs.map(known -> HistoryText.lastEpochs(known, style))
+                                .orElse(""));
     }
 
     private String table(List<MemberView> members) {

@@ -1,16 +1,20 @@
 package io.quorate.client.cli.question;
 
 import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
 import io.quorate.client.cli.invocation.DurationConverter;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.render.StatusJson;
 import io.quorate.client.render.StatusTable;
 import io.quorate.client.view.ClusterHealth;
+import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,6 +29,7 @@ public final class StatusCommand implements Callable<Integer> {
     private static final String HOME_AND_CLEAR = "\u001b[H\u001b[2J";
 
     private final Invocation invocation;
+    private Optional<ClusterHistory> history = Optional.empty();
 
     @Option(
             names = "--watch",
@@ -42,18 +47,18 @@ public final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
-            return (interval == null ? show(client, "") : watch(client, interval)).number();
+            return (interval == null ? show(client, this::once) : watch(client, interval)).number();
         }
     }
 
     /** Ends when the thread is interrupted, or nobody reads stdout any more. */
     private ExitCode watch(ClusterClient client, Duration pause) {
         boolean isScreen = invocation.shell().terminal().stdout();
-        ExitCode last = show(client, isScreen ? HOME_AND_CLEAR : "");
+        ExitCode last = show(client, status -> (isScreen ? HOME_AND_CLEAR : "") + watched(client, status));
         try {
             while (!invocation.shell().out().checkError()) {
                 TimeUnit.MILLISECONDS.sleep(pause.toMillis());
-                last = show(client, isScreen ? HOME_AND_CLEAR : "\n");
+                last = show(client, status -> (isScreen ? HOME_AND_CLEAR : "\n") + watched(client, status));
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -61,12 +66,27 @@ public final class StatusCommand implements Callable<Integer> {
         return last;
     }
 
-    /** @param before stands before a table, never before a document */
-    private ExitCode show(ClusterClient client, String before) {
+    private String once(ClusterStatus status) {
+        return new StatusTable(invocation.style(), invocation.width()).render(status);
+    }
+
+    /** The history is asked for until it has the present epoch. */
+    private String watched(ClusterClient client, ClusterStatus status) {
+        boolean isKnown = history.stream()
+                .flatMap(known -> known.getPromotionsList().stream())
+                .anyMatch(promotion -> promotion.getEpoch() == status.getEpoch());
+        if (!isKnown) {
+            history = client.history(invocation.timeoutOfEach(TIMEOUT)) instanceof Outcome.Done<ClusterHistory> done
+                    ? Optional.of(done.value())
+                    : Optional.empty();
+        }
+        return new StatusTable(invocation.style(), invocation.width()).watched(status, history);
+    }
+
+    /** @param text for people; a document is the same with and without {@code --watch} */
+    private ExitCode show(ClusterClient client, Function<ClusterStatus, String> text) {
         return invocation.report(client.status(invocation.timeoutOfEach(TIMEOUT)), status -> {
-            invocation.result(
-                    () -> StatusJson.render(status),
-                    () -> before + new StatusTable(invocation.style(), invocation.width()).render(status));
+            invocation.result(() -> StatusJson.render(status), () -> text.apply(status));
             return codeOf(status);
         });
     }

@@ -14,6 +14,7 @@ import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.render.YamlText;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Promotion;
 import io.quorate.proto.v1.StatusSource;
 import io.quorate.proto.v1.VersionReply;
 import java.io.IOException;
@@ -128,6 +129,33 @@ class StatusCommandTest {
 
         assertThat(out.text.toString().split("cluster demo", -1)).hasSize(4);
         assertThat(status).isEqualTo(ExitCode.OK.number());
+    }
+
+    @Test
+    void a_watch_has_the_order_of_the_agents_page() {
+        Promotion.Builder promotion = Promotion.newBuilder().setNumber(1);
+        n1.service()
+                .status(with(Statuses.degraded().build()))
+                .history(with(ClusterHistory.newBuilder()
+                        .setSource(StatusSource.STATUS_SOURCE_QUORUM)
+                        .addPromotions(promotion.setEpoch(2).setHolder("n3").setReason("first primary"))
+                        .addPromotions(promotion.setEpoch(3).setHolder("n1").setReason("the lease of n3 expired"))
+                        .build()));
+        ClosingWriter out = new ClosingWriter(1);
+        Map<String, String> environment =
+                Map.of("CLUSTERCTL_ENDPOINTS", n1.endpoint().toString());
+
+        ClusterctlMain.run(
+                environment, new PrintWriter(out), new PrintWriter(new StringWriter()), "status", "--watch=0.1");
+
+        assertThat(out.text.toString())
+                .containsSubsequence(
+                        "n1 takes writes\n",
+                        "last change of primary: n3 -> n1; no acknowledged write was lost\n",
+                        "problems:\n  n3: not reachable",
+                        "NAME  ROLE",
+                        "lease: n1",
+                        "epochs:\n  3  n1  the lease of n3 expired; no acknowledged write was lost\n  2  n3  first primary\n");
     }
 
     @Test

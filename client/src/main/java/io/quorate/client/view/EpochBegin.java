@@ -1,0 +1,65 @@
+package io.quorate.client.view;
+
+import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.Durability;
+import io.quorate.proto.v1.Promotion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The first promotion of an epoch, and what it has cost. The agents' page says the same.
+ *
+ * @param before who was primary until then; empty where the history begins
+ */
+public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss) {
+    /** The digits of an epoch from the tenth on count the recoveries of a lost majority. */
+    private static final long PER_RECOVERY = 1_000_000_000;
+
+    /** The log records the bytes that are known to be lost, so 0 alone does not mean "nothing". */
+    public enum Loss {
+        /** There was no primary before. */
+        FIRST,
+        NOTHING,
+        /** WAL was given up that no client had been told of. */
+        UNACKNOWLEDGED,
+        NOT_KNOWN,
+        WRITES
+    }
+
+    /** The newest first. */
+    public static List<EpochBegin> of(ClusterHistory history, Durability durability) {
+        List<EpochBegin> epochs = new ArrayList<>();
+        Optional<Promotion> before = Optional.empty();
+        for (Promotion promotion : history.getPromotionsList()) {
+            if (promotion.getNumber() == 1) {
+                epochs.add(
+                        0,
+                        new EpochBegin(
+                                promotion, before.map(Promotion::getHolder), loss(promotion, before, durability)));
+            }
+            before = Optional.of(promotion);
+        }
+        return epochs;
+    }
+
+    private static Loss loss(Promotion promotion, Optional<Promotion> before, Durability durability) {
+        String reason = promotion.getReason();
+        boolean isRecovered = before.filter(
+                        last -> last.getEpoch() / PER_RECOVERY != promotion.getEpoch() / PER_RECOVERY)
+                .isPresent();
+        boolean isForced = reason.startsWith("failover to ") || isRecovered;
+        boolean isHandedOver = reason.startsWith("switchover from ")
+                || before.filter(last -> last.getHolder().equals(promotion.getHolder()))
+                        .isPresent();
+        boolean isPromised =
+                !isForced && (durability == Durability.DURABILITY_QUORUM || durability == Durability.DURABILITY_STRICT);
+        if (promotion.getLostBytes() > 0) {
+            return isPromised ? Loss.UNACKNOWLEDGED : Loss.WRITES;
+        }
+        if (before.isEmpty() && !isForced) {
+            return Loss.FIRST;
+        }
+        return isPromised || (isHandedOver && !isForced) ? Loss.NOTHING : Loss.NOT_KNOWN;
+    }
+}
