@@ -18,8 +18,6 @@ import io.quorate.agent.fencing.DeadlineFence;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.founding.FoundingResult;
-import io.quorate.agent.http.Answers;
-import io.quorate.agent.http.HttpServer;
 import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.journal.ReplicatedJournal;
@@ -29,8 +27,6 @@ import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.loop.LoopThreads;
 import io.quorate.agent.loop.NodeParts;
 import io.quorate.agent.observation.NodeStatus;
-import io.quorate.agent.page.Page;
-import io.quorate.agent.page.Sight;
 import io.quorate.agent.peer.GroupWatch;
 import io.quorate.agent.peer.Participations;
 import io.quorate.agent.peer.PeerChannels;
@@ -212,8 +208,7 @@ public final class Agent implements AutoCloseable {
     private void openHttp(NodeSnapshots snapshot, ClusterViews views) throws ListenException {
         Optional<Address> address = config.listen().http();
         if (address.isPresent()) {
-            Page page = opened(Page.start(identity(), () -> Sight.of(views.now(), views::vantage), System::nanoTime));
-            opened(HttpServer.start(address.get().toSocketAddress(), "listen.http", new Answers(snapshot, page)));
+            opened(HttpPort.open(address.get(), identity(), snapshot, views));
         }
     }
 

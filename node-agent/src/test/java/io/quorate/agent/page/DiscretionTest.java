@@ -51,28 +51,6 @@ class DiscretionTest {
 
     @Test
     void no_quotation_gets_into_the_present_by_any_way() {
-        ClusterState expired = ClusterStates.quorum(ClusterStates.expired());
-        Promotion first = expired.history().get(0);
-        ClusterState state = expired.change()
-                .vacancy(Optional.of(new Vacancy(
-                        first.epoch(),
-                        NODE_A,
-                        true,
-                        Optional.empty(),
-                        false,
-                        FAILURE,
-                        Optional.empty(),
-                        Optional.empty())))
-                .history(List.of(new Promotion(
-                        first.epoch(),
-                        1,
-                        NODE_A,
-                        first.timeline(),
-                        first.parentTimeline(),
-                        first.forkLsn(),
-                        "node-b released the lease: " + FAILURE,
-                        0)))
-                .build();
         List<StatusBuilder> nodes = List.of(
                 StatusBuilder.primary(NODE_A.name())
                         .operation("switchover: waiting, because it cannot interrupt SELECT '" + SECRET + "'")
@@ -86,7 +64,7 @@ class DiscretionTest {
                                 true)),
                 StatusBuilder.standby(NODE_C.name(), NODE_A.name()).replayDelay(SECRET));
 
-        for (ClusterState each : List.of(state, ClusterStates.healthy())) {
+        for (ClusterState each : List.of(releasedForAFailure(), ClusterStates.healthy())) {
             ObjectNode now = NowDocument.of(Sights.IDENTITY, Sights.of(each, nodes), new Arrivals());
 
             assertThat(now.toString())
@@ -116,6 +94,31 @@ class DiscretionTest {
                 .doesNotContain(SECRET)
                 .contains("n1 released the lease: promoting failed …", "n2 promised");
         assertThat(events.findValuesAsText("is_cut")).hasSize(7).containsOnly("true");
+    }
+
+    private static ClusterState releasedForAFailure() {
+        ClusterState expired = ClusterStates.quorum(ClusterStates.expired());
+        Promotion first = expired.history().get(0);
+        return expired.change()
+                .vacancy(Optional.of(new Vacancy(
+                        first.epoch(),
+                        NODE_A,
+                        true,
+                        Optional.empty(),
+                        false,
+                        FAILURE,
+                        Optional.empty(),
+                        Optional.empty())))
+                .history(List.of(new Promotion(
+                        first.epoch(),
+                        1,
+                        NODE_A,
+                        first.timeline(),
+                        first.parentTimeline(),
+                        first.forkLsn(),
+                        "node-b released the lease: " + FAILURE,
+                        0)))
+                .build();
     }
 
     private static LoggedDecision event(String rule, String what, String requestedBy, String fact) {
