@@ -1,8 +1,10 @@
 // Asks the agent and keeps the page up to date. All ages count from the agent's uptime, so no wall clock has a part in them.
 
-const ASK_MS = 1000;
+// Each question is a connection, which is most of what a page costs the agent.
+const ASK_MS = 2000;
+const HOUR_MS = 10000;
 const TICK_MS = 200;
-const STALE_MS = 4000;
+const STALE_MS = 5000;
 const FIRST_EVENTS = 10;
 
 let now;                 // the last document about the present
@@ -49,7 +51,7 @@ async function refresh() {
 }
 
 async function refreshHour() {
-  if (uptime() - hourAt < 10 * ASK_MS) return;
+  if (uptime() - hourAt < HOUR_MS) return;
   const [hour] = await ask('hour.json');
   hourAt = uptime();
   show(byId('hour'), lastHour(hour, now));
