@@ -14,7 +14,7 @@
   <name>Quorate: deploy</name>
   <description>The distribution of the agent and of clusterctl, and the checks over the whole checkout.</description>
 
-  <!-- Named so that they are built before the distribution is put together; the tests name no class of theirs. -->
+  <!-- Named so that they are built before the distribution is put together. -->
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -85,12 +85,15 @@
                     <tokenfilter>
                       <filetokenizer />
                       <replaceregex
-                        pattern="\[([^\[\]]*)\]\((?![a-z]+:|#|[^()\s]+\.md[#)])[^()\s]+\)"
+                        pattern="\[([^\[\]]*)\]\((?![a-z]+:|#|[^()\s]+\.(?:md|png)[#)])[^()\s]+\)"
                         replace="\1"
                         flags="g"
                       />
                     </tokenfilter>
                   </filterchain>
+                </copy>
+                <copy todir="${project.build.directory}/documents">
+                  <fileset dir=".." includes="deploy/docs/**/*.png" />
                 </copy>
                 <copy
                   file="${project.build.directory}/documents/README.md"
@@ -204,7 +207,7 @@
                 <data>
                   <type>archive</type>
                   <src>${project.build.directory}/quorate-${project.version}.tar.gz</src>
-                  <includes>*/bin/quorate-agent,*/lib/**,*/libexec/guard.sh,*/libexec/record-agent,*/libexec/stop-unit,*/conf/**</includes>
+                  <includes>*/bin/quorate-agent,*/lib/**,*/libexec/guard.sh,*/libexec/record-agent,*/libexec/stop-unit,*/conf/**,*/share/monitoring/**</includes>
                   <excludes>*/lib/client/**</excludes>
                   <mapper>
                     <type>perm</type>

@@ -3,6 +3,9 @@
 global:
   scrape_interval: 5s
 
+rule_files:
+  - monitoring/alerts.yml
+
 scrape_configs:
   - job_name: quorate
     static_configs:

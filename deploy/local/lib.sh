@@ -174,6 +174,9 @@ install_docker() {
     fi
 }
 
+# With a font: without one no text has a size.
+install_chromium() { apt_install chromium chromium-driver fonts-dejavu-core; }
+
 install_haproxy() { install_unstarted haproxy; }
 install_prometheus() { install_unstarted prometheus; }
 
@@ -192,7 +195,7 @@ install_unstarted() {
     update-rc.d "$1" disable
 }
 
-# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy prometheus curl libfaketime. Without the right to install it says what to install, and ends.
+# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy prometheus chromium curl libfaketime. Without the right to install it says what to install, and ends.
 ensure() {
     local tool missing=() packages=()
     for tool in "$@"; do
@@ -208,9 +211,10 @@ ensure() {
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
             haproxy | prometheus | curl | docker-compose | pgbackrest) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "ensure: '$tool' is not known; allowed: jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, prometheus, curl, pgbackrest, libfaketime" ;;
+            *) die "ensure: '$tool' is not known; allowed: jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, prometheus, chromium, curl, pgbackrest, libfaketime" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then

@@ -58,6 +58,8 @@ class PackagesIT {
                         "-rwxr-xr-x 0/0 ./usr/lib/quorate/bin/quorate-agent",
                         "-rwxr-xr-x 0/0 ./usr/lib/quorate/libexec/guard.sh",
                         "-rw-r--r-- 0/0 ./lib/systemd/system/quorate-agent.service",
+                        "-rw-r--r-- 0/0 ./usr/lib/quorate/share/monitoring/alerts.yml",
+                        "-rw-r--r-- 0/0 ./usr/lib/quorate/share/monitoring/grafana.json",
                         "-rw-r--r-- 0/0 ./usr/lib/tmpfiles.d/quorate-agent.conf",
                         "-rw-r--r-- 0/0 ./usr/share/doc/quorate-agent/copyright")
                 .anyMatch(line -> line.endsWith(" ./usr/bin/quorate-agent -> /usr/lib/quorate/bin/quorate-agent"));
@@ -82,7 +84,7 @@ class PackagesIT {
                 .lines()
                 .filter(name -> !name.endsWith("/"))
                 .map(name -> name.substring(name.indexOf('/') + 1))
-                .filter(name -> name.matches("(bin|lib|libexec|conf|share/bash-completion)/.*"))
+                .filter(name -> name.matches("(bin|lib|libexec|conf|share/bash-completion|share/monitoring)/.*"))
                 // Debian has systemd for that.
                 .filter(name -> !name.equals("libexec/restarts.sh"))
                 .toList();

@@ -22,6 +22,9 @@ import org.awaitility.core.ConditionTimeoutException;
  * directories are laid out as by {@code deploy/local/up}, whose supervisor runs them. Closing it ends every process of it and removes it.
  */
 final class NetworkedCluster implements AutoCloseable {
+    /** For whoever is on a node's host. */
+    static final String PAGE = "http://127.0.0.1:8008/ui";
+
     private static final List<String> NAMES = ClusterShape.ofData(3).names();
     private static final int POSTGRES = 5432;
     private static final int RAFT = 7400;
@@ -141,7 +144,7 @@ final class NetworkedCluster implements AutoCloseable {
                     "  - {name: %s, raft: \"%s\", api: \"%s\", postgres: \"%s\"}%n",
                     peer, address(peer, RAFT), address(peer, API), address(peer, POSTGRES)));
         }
-        return text + "postgres:\n  data: " + data(name) + "\n";
+        return text + "listen:\n  http: 127.0.0.1:8008\npostgres:\n  data: " + data(name) + "\n";
     }
 
     /** In a session of its own: what ends this virtual machine does not end it before its time. */

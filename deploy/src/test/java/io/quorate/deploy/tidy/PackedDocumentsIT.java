@@ -27,7 +27,8 @@ class PackedDocumentsIT {
                 folder.toString(),
                 "--strip-components=1",
                 "--wildcards",
-                "*.md");
+                "*.md",
+                "*.png");
         Process tar = new ProcessBuilder(unpack).inheritIO().start();
         assertThat(tar.waitFor(1, TimeUnit.MINUTES)).isTrue();
 

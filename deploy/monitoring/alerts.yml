@@ -1,0 +1,109 @@
+# Alert rules for Prometheus: name this file under rule_files. They need no particular job or label of yours.
+# Each links to the manual as the package installs it; docs/alerts.md tells how to link to a copy of your own.
+groups:
+  - name: quorate
+    rules:
+      - alert: QuorateNoPrimary
+        expr: sum by (cluster) (quorate_is_primary) == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "Clients cannot write in {{ $labels.cluster }}"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenoprimary
+
+      - alert: QuorateNoMajority
+        expr: max by (cluster) (2 * quorate_members_reachable > bool quorate_members) == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "No agent of {{ $labels.cluster }} hears a majority"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenomajority
+
+      - alert: QuorateClusterSilent
+        expr: count by (cluster) (last_over_time(quorate_members[1d])) unless count by (cluster) (quorate_members)
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "No agent of {{ $labels.cluster }} answers Prometheus"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quorateclustersilent
+
+      - alert: QuorateNodeUnreachable
+        expr: max by (cluster) (quorate_members - quorate_members_reachable) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A node of {{ $labels.cluster }} is gone, or does not report"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenodeunreachable
+
+      - alert: QuorateTooFewCopies
+        expr: quorate_acknowledgements_missing > 0 and quorate_is_primary == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Writes in {{ $labels.cluster }} are on fewer standbys than wanted"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratetoofewcopies
+
+      - alert: QuorateArchiveStuck
+        expr: quorate_alarm_archive_stuck == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The WAL archive of {{ $labels.cluster }} takes nothing from {{ $labels.node }}"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratearchivestuck
+
+      - alert: QuorateBackupTrouble
+        expr: label_replace({__name__=~"quorate_alarm_.+", __name__!="quorate_alarm_archive_stuck"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Backups of {{ $labels.cluster }}: {{ $labels.alarm }} on {{ $labels.node }}"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratebackuptrouble
+
+      - alert: QuorateStandbyLags
+        expr: quorate_lag_bytes > 16 * 1024 * 1024
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} lacks {{ $value | humanize1024 }}B of WAL"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratestandbylags
+
+      - alert: QuorateRenewalsSlow
+        expr: quorate_renewal_worst_seconds > 1 and quorate_is_primary == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} needs up to {{ $value | humanizeDuration }} to renew its lease"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoraterenewalsslow
+
+      - alert: QuorateNodeHasProblems
+        expr: quorate_problems > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} tells of a problem"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenodehasproblems
+
+      - alert: QuoratePaused
+        expr: max by (cluster) (quorate_paused) == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.cluster }} is paused: there is no automatic failover"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratepaused
+
+      - alert: QuorateNewEpoch
+        expr: max by (cluster) (quorate_epoch) > min_over_time((max by (cluster) (quorate_epoch) > 0)[10m:10s])
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $labels.cluster }} had a failover or a switchover, and is in epoch {{ $value }}"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenewepoch

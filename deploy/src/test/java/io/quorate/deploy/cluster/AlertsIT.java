@@ -1,0 +1,153 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.quorate.deploy.page.MonitoringFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The real promtool judges the alert rules and the dashboard's queries by what real agents answer while their cluster is broken. */
+@Tag("slow")
+class AlertsIT {
+    private static final String NEW_EPOCH = "QuorateNewEpoch";
+    private static final String NO_PRIMARY = "QuorateNoPrimary";
+    private static final String NO_MAJORITY = "QuorateNoMajority";
+    private static final String UNREACHABLE = "QuorateNodeUnreachable";
+    private static final String SILENT = "QuorateClusterSilent";
+    private static final String FIRING = "ALERTS{alertstate=\"firing\"}";
+    private static final Pattern OF_BACKUPS = Pattern.compile("quorate_(backup|dump|archive)_");
+
+    @TempDir
+    Path directory;
+
+    private final List<Map<String, Object>> expectations = new ArrayList<>();
+
+    @Test
+    void a_failover_wakes_nobody_until_the_node_stays_away_and_a_lost_majority_does() throws IOException {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
+            Incident incident = Incident.in(cluster, new FigureTable());
+            try (Scrapes scrapes = new Scrapes(cluster)) {
+                int healthy = scrapes.after(15);
+                expectSoFar(healthy);
+                expectPanels(healthy, cluster.status().json().path("cluster").asText());
+
+                cluster.crash(incident.primary(), "host");
+                cluster.await(
+                        "another primary",
+                        Incident.WRITABLE,
+                        now -> now.primary()
+                                .filter(name -> !name.equals(incident.primary()))
+                                .isPresent());
+                expectSoFar(scrapes.after(5), NEW_EPOCH);
+                expectSoFar(scrapes.after(65), NEW_EPOCH, UNREACHABLE);
+
+                cluster.crash(cluster.status().primary().orElseThrow(), "host");
+                expect(scrapes.after(40), FIRING, NEW_EPOCH, UNREACHABLE, NO_PRIMARY, NO_MAJORITY);
+
+                cluster.mend();
+                cluster.awaitWhole(LocalCluster.STANDS);
+                expect(scrapes.after(5), FIRING, NEW_EPOCH);
+
+                cluster.crashHosts(cluster.names());
+                expect(scrapes.after(35), FIRING, SILENT);
+                judge("1s", scrapes.series());
+            }
+        }
+    }
+
+    /** What takes an hour, or a broken repository, is made up: one value a minute. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            QuorateTooFewCopies    | quorate_acknowledgements_missing | 0     | 1        | 1
+            QuorateArchiveStuck    | quorate_alarm_archive_stuck      | 0     | 1        | 0
+            QuorateBackupTrouble   | quorate_alarm_proof_failed       | 0     | 1        | 0
+            QuorateStandbyLags     | quorate_lag_bytes                | 65536 | 17000000 | 5
+            QuorateRenewalsSlow    | quorate_renewal_worst_seconds    | 0.2   | 1.5      | 5
+            QuorateNodeHasProblems | quorate_problems                 | 0     | 2        | 15
+            QuoratePaused          | quorate_paused                   | 0     | 1        | 60
+            """)
+    void the_other_alerts_fire_after_their_time(String alert, String metric, String well, String ill, int minutes)
+            throws IOException {
+        String labels = "{cluster=\"demo\",node=\"n1\"}";
+        expectSoFar(60 * (70 + minutes));
+        expect(60 * (71 + minutes), FIRING, alert);
+
+        judge(
+                "1m",
+                Map.of(
+                        metric + labels,
+                        well + "+0x70 " + ill + "+0x70",
+                        "quorate_is_primary" + labels,
+                        "1+0x141",
+                        "quorate_alarm_dump_failed" + labels,
+                        "0+0x141"));
+    }
+
+    /** No others have fired at any time before. */
+    private void expectSoFar(int second, String... alerts) {
+        expect(second, "max_over_time(" + FIRING + "[1d])", alerts);
+    }
+
+    private void expect(int second, String firing, String... alerts) {
+        expectSamples(
+                second,
+                "group by (alertname) (" + firing + ")",
+                Stream.of(alerts).map(alert -> "{alertname=\"" + alert + "\"}").toList());
+    }
+
+    /** Each has something to show, but for those of backups: this cluster makes none. */
+    private void expectPanels(int second, String cluster) throws IOException {
+        for (String query : MonitoringFiles.queries()) {
+            expectSamples(
+                    second,
+                    "group(" + query.replace("$cluster", cluster) + ")",
+                    OF_BACKUPS.matcher(query).find() ? List.of() : List.of("{}"));
+        }
+    }
+
+    private void expectSamples(int second, String query, List<String> labels) {
+        List<?> samples =
+                labels.stream().map(each -> Map.of("labels", each, "value", 1)).toList();
+        expectations.add(Map.of("expr", query, "eval_time", second + "s", "exp_samples", samples));
+    }
+
+    private void judge(String interval, Map<String, String> series) throws IOException {
+        List<?> input = series.entrySet().stream()
+                .map(each -> Map.of("series", each.getKey(), "values", each.getValue()))
+                .toList();
+        Path file = directory.resolve("test.yml");
+        new YAMLMapper()
+                .writeValue(
+                        file.toFile(),
+                        Map.of(
+                                "rule_files", List.of(MonitoringFiles.ALERTS.toString()),
+                                "evaluation_interval", interval,
+                                "tests",
+                                        List.of(Map.of(
+                                                "interval",
+                                                interval,
+                                                "input_series",
+                                                input,
+                                                "promql_expr_test",
+                                                expectations))));
+
+        ProgramRun run = ProgramRun.of(
+                Map.of(), Duration.ofMinutes(2), List.of("env", "promtool", "test", "rules", file.toString()));
+
+        assertThat(run.exitCode())
+                .as("promtool, of the package prometheus: %s", run.output())
+                .isZero();
+    }
+}

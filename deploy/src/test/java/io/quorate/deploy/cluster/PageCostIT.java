@@ -1,0 +1,94 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.deploy.page.Browser;
+import io.quorate.deploy.page.Loading;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the page costs the primary's agent, and whoever loads it. Prints its figures. */
+@Tag("slow")
+class PageCostIT {
+    private static final int PAGES = 10;
+    private static final int PAIRS = 3;
+    private static final int LOADS = 9;
+    private static final Duration WARM_UP = Duration.ofSeconds(40);
+    private static final Duration TURN = Duration.ofSeconds(25);
+    private static final String QUESTIONS = "return performance.getEntriesByType('resource').length";
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void the_page_is_small_and_quick_and_ten_of_them_take_less_than_a_hundredth_of_a_processor() throws IOException {
+        try (LocalCluster cluster = LocalCluster.found(ClusterShape.ofData(3));
+                Browser browser = Browser.start(directory)) {
+            String primary = cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow();
+            String page = PageIT.page(cluster, primary);
+            List<Double> millis = new ArrayList<>();
+            for (int load = 0; load < LOADS; load++) {
+                browser.open(page);
+                browser.awaitText("#hour", "Round trip");
+                browser.awaitText("#list", "primary");
+                millis.add(browser.run(Loading.MILLIS).asDouble());
+            }
+            int bytes = browser.run(Loading.BYTES).asInt();
+            System.out.printf("the page: %d bytes; loaded in ms: %s%n", bytes, rounded(millis));
+
+            long pid = Long.parseLong(
+                    Files.readString(cluster.node(primary).resolve("agent.pid")).strip());
+            List<Double> more = costOfPages(browser, page, ProcessHandle.of(pid).orElseThrow());
+
+            assertThat(bytes).isLessThan(100_000);
+            assertThat(median(millis)).as("ms to load").isLessThan(300);
+            assertThat(median(more)).as("more percent of a processor").isLessThan(1);
+        }
+    }
+
+    /** With and without take turns. */
+    private static List<Double> costOfPages(Browser browser, String page, ProcessHandle agent) {
+        for (int window = 1; window < PAGES; window++) {
+            browser.openWindow();
+        }
+        List<Double> more = new ArrayList<>();
+        for (int pair = 0; pair < PAIRS; pair++) {
+            browser.inEachWindow("location.href = '" + page + "'");
+            if (pair == 0) {
+                percent(agent, WARM_UP);
+            }
+            double with = percent(agent, TURN);
+            assertThat(browser.inEachWindow(QUESTIONS))
+                    .hasSize(PAGES)
+                    .allMatch(questions -> questions.asInt() > TURN.toSeconds() * 0.4, "has gone on asking");
+            browser.inEachWindow("location.href = 'about:blank'");
+            double without = percent(agent, TURN);
+            System.out.printf("the agent: %.2f %% of a processor with ten pages, %.2f %% without%n", with, without);
+            more.add(with - without);
+        }
+        return more;
+    }
+
+    private static double percent(ProcessHandle agent, Duration time) {
+        long start = System.nanoTime();
+        Duration before = agent.info().totalCpuDuration().orElseThrow();
+        Waiting.until("time passes", time.multipliedBy(2), () -> System.nanoTime() - start >= time.toNanos(), () -> "");
+        Duration used = agent.info().totalCpuDuration().orElseThrow().minus(before);
+        return 100.0 * used.toNanos() / (System.nanoTime() - start);
+    }
+
+    private static List<Long> rounded(List<Double> values) {
+        return values.stream().map(Math::round).toList();
+    }
+
+    private static double median(List<Double> values) {
+        return values.stream().sorted().toList().get(values.size() / 2);
+    }
+}

@@ -1,0 +1,182 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.quorate.deploy.page.Browser;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A real browser keeps the agents' page open while their cluster is broken. Its pictures are those of the manual. */
+@Tag("slow")
+class PageIT {
+    private static final String NOTHING_LOST = "No acknowledged write was lost";
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void the_page_follows_a_failover_a_lost_majority_and_the_end_of_its_own_agent() throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3));
+                Browser browser = Browser.start(directory)) {
+            Incident incident = Incident.in(cluster, new FigureTable());
+            String own = incident.standbys().get(0);
+            String other = incident.standbys().get(1);
+            browser.open(page(cluster, own));
+            browser.awaitText("h1", incident.primary() + " takes writes");
+            browser.awaitText("#lease", "Commits wait for 1 of " + own + ", " + other);
+            awaitRenewal(browser);
+            browser.lookOnAllScreens("healthy");
+
+            failOver(incident, browser);
+
+            cluster.crash(other, "host");
+            browser.awaitText("h1", "No majority in reach");
+            browser.awaitText("#problems", "majority of the voters");
+            assertThat(browser.texts("header a")).containsExactlyInAnyOrder(incident.primary(), other);
+            browser.lookOnAllScreens("no-majority");
+
+            cluster.crash(own, "host");
+            browser.awaitText("h1", "No answer from " + own);
+            assertThat(browser.text("#left")).doesNotContain(" s left");
+            browser.lookOnAllScreens("no-answer");
+
+            cluster.mend();
+            browser.awaitText(
+                    "h1", cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow() + " takes writes");
+            assertThat(browser.complaints()).isEmpty();
+        }
+    }
+
+    private static void failOver(Incident incident, Browser browser) throws IOException, SQLException {
+        LocalCluster cluster = incident.cluster();
+        try (InsertLoad load = incident.load()) {
+            incident.awaitRows("rows", load);
+            cluster.crash(incident.primary(), "host");
+            incident.awaitSuccessor(load);
+        }
+        String next = incident.nextHolder();
+        browser.awaitText("h1", next + " takes writes");
+        browser.awaitText("header", incident.primary() + " → " + next);
+        assertThat(browser.text("header")).contains(NOTHING_LOST).containsPattern(next + ", \\d+ s ago");
+        assertThat(browser.text("#epochs li:first-child"))
+                .contains("the lease of " + incident.primary() + " expired", NOTHING_LOST);
+        assertThat(browser.text("#nodes")).contains(incident.primary() + " unknown unreachable");
+        browser.await("the problems are those of clusterctl", () -> {
+            List<String> told = cluster.status().problems().stream()
+                    .map(PageIT::withoutFigures)
+                    .toList();
+            return !told.isEmpty()
+                    && told.equals(browser.texts(".problem p:first-child").stream()
+                            .map(text -> withoutFigures(text.replaceFirst("^n\\d: ", "")))
+                            .toList());
+        });
+        browser.awaitText("#hour figure", "not known");
+        browser.awaitText("#list", "grants the lease");
+        int grant = browser.texts("summary").stream()
+                .takeWhile(text -> !text.contains("grants the lease"))
+                .toList()
+                .size();
+        browser.click("details:nth-child(" + (grant + 1) + ") summary");
+        assertThat(browser.text("details[open]"))
+                .contains("Rule C09: nobody holds the lease", next + " promised, with WAL up to");
+        browser.run("scrollTo(0, 0)");
+        browser.lookOnAllScreens("failover");
+    }
+
+    @Test
+    void backups_and_what_waits_for_a_restart_are_shown_and_no_value_of_a_setting() throws IOException {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3));
+                Browser browser = Browser.start(directory)) {
+            String primary = cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow();
+            browser.open(page(cluster, primary));
+            Path repository = ServerAccount.newDirectory(cluster.directory);
+            String stanza = "--stanza=page-" + ProcessHandle.current().pid();
+            cluster.succeed("clusterctl", "backup", "setup", stanza, "--repository=" + repository);
+            cluster.succeed("clusterctl", "--timeout=60", "settings", "set", "max_files_per_process=987");
+            browser.awaitText("#restart", "max_files_per_process");
+            browser.awaitText("#list", "changes PostgreSQL's settings");
+
+            assertThat(cluster.status().problems()).anyMatch(problem -> problem.contains("987 after a restart"));
+            assertThat(browser.text("#restart")).contains("archive_mode", "clusterctl restart --pending");
+            assertThat(browser.run("return Promise.all(['now', 'events'].map(name => fetch(`ui/${name}.json`)"
+                                    + ".then(answer => answer.text())))")
+                            .toString())
+                    .doesNotContain(" 987 ", repository.toString());
+            browser.lookOnAllScreens("restart");
+
+            cluster.succeed("clusterctl", "restart", "--pending", "--yes");
+            cluster.succeed("clusterctl", "backup", "verify");
+            browser.await(
+                    "a proof has its age", () -> browser.text("#backups").matches(".*Last proved backup \\d+ s ago.*"));
+            browser.await("nothing waits", () -> browser.text("#restart").isEmpty());
+            browser.lookOnAllScreens("backups");
+        }
+    }
+
+    /** Browsers run on the hosts, so that one of them is on the side that is cut off. Needs what {@link CutIT} needs. */
+    @Test
+    void both_sides_of_a_cut_say_what_they_know() throws IOException {
+        Optional<String> obstacle = NodeNetwork.obstacle();
+        assumeTrue(obstacle.isEmpty(), () -> obstacle.orElse(""));
+        try (NetworkedCluster cluster = NetworkedCluster.up()) {
+            String primary = cluster.awaitWhole().primary().orElseThrow();
+            try (Browser lonely = browserOn(cluster, primary);
+                    Browser others =
+                            browserOn(cluster, cluster.namesBut(primary).get(0))) {
+                lonely.open(NetworkedCluster.PAGE);
+                others.open(NetworkedCluster.PAGE);
+                lonely.awaitText("h1", primary + " takes writes");
+
+                cluster.network.cut(primary);
+                lonely.awaitText("h1", "No majority in reach");
+                others.awaitText("header", primary + " → ");
+                others.awaitText("h1", "takes writes");
+                assertThat(others.text("#problems")).contains(primary + ": has not reported for");
+                assertThat(lonely.text("header"))
+                        .contains("If " + primary + " is cut off, they may have a primary")
+                        .doesNotContain("No failover");
+                lonely.lookOnAllScreens("cut-off");
+
+                cluster.network.heal();
+                lonely.awaitText("h1", others.text("h1"));
+                lonely.awaitText("#nodes", primary + " standby streaming");
+            }
+        }
+    }
+
+    private Browser browserOn(NetworkedCluster cluster, String node) throws IOException {
+        return Browser.start(directory, cluster.network.on(node, List.of("/usr/bin/chromium")));
+    }
+
+    /** The bar gets shorter, and longer again. */
+    private static void awaitRenewal(Browser browser) {
+        browser.run("""
+                const bar = document.getElementById('bar');
+                let last = 0, hasShrunk = false;
+                new MutationObserver(() => {
+                  const width = bar.getBoundingClientRect().width;
+                  if (hasShrunk && width > last) window.isRenewed = true;
+                  hasShrunk ||= width < last;
+                  last = width;
+                }).observe(bar, {attributes: true});
+                """);
+        browser.await(
+                "the lease is renewed",
+                () -> browser.run("return window.isRenewed").asBoolean());
+    }
+
+    private static String withoutFigures(String text) {
+        return text.replaceAll("[0-9.]+", "");
+    }
+
+    static String page(LocalCluster cluster, String node) {
+        return "http://127.0.0.1:" + cluster.httpPort(node) + "/ui";
+    }
+}

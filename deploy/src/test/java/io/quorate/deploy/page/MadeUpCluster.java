@@ -1,0 +1,174 @@
+package io.quorate.deploy.page;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.agent.api.ApiIdentity;
+import io.quorate.agent.api.ListenException;
+import io.quorate.agent.api.StatusAnswer;
+import io.quorate.agent.decision.operator.AnswerSource;
+import io.quorate.agent.http.Answers;
+import io.quorate.agent.http.HttpServer;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.page.Page;
+import io.quorate.agent.page.Sight;
+import io.quorate.agent.peer.NodeStatusCodec;
+import io.quorate.consensus.codec.CodecException;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.LoggedDecision;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.DataDirectory;
+import io.quorate.proto.v1.NodeRole;
+import io.quorate.proto.v1.NodeState;
+import io.quorate.proto.v1.NodeStatus;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/** The agent's real page and its real answers to clusterctl, of a cluster that a test makes up. Seen from node-b; node-a is primary. */
+final class MadeUpCluster implements AutoCloseable {
+    private static final NodeId SELF = ClusterStates.NODE_B;
+
+    private final Map<NodeId, NodeStatus.Builder> statuses = new TreeMap<>();
+    private final Set<NodeId> silent = new HashSet<>();
+    private final AtomicLong skippedNanos = new AtomicLong();
+    private final String name;
+    private final Page page;
+    private Optional<HttpServer> server = Optional.empty();
+    private ClusterState state = ClusterStates.quorum(ClusterStates.healthy());
+
+    MadeUpCluster(String name) {
+        this.name = name;
+        state.members().keySet().forEach(this::add);
+        says(
+                ClusterStates.NODE_A,
+                primary -> primary.setRole(NodeRole.NODE_ROLE_PRIMARY)
+                        .setState(NodeState.NODE_STATE_RUNNING)
+                        .clearUpstream()
+                        .setHoldsLease(true)
+                        .setLeaseRemainingMs(4_200));
+        page = Page.start(
+                new ApiIdentity(name, SELF, "0.1.0"), this::sight, () -> System.nanoTime() + skippedNanos.get());
+    }
+
+    /** A standby that streams. */
+    synchronized void add(NodeId node) {
+        Map<NodeId, Member> members = new TreeMap<>(state.members());
+        members.putIfAbsent(node, ClusterStates.data(node));
+        state = state.change().members(List.copyOf(members.values())).build();
+        statuses.put(
+                node,
+                NodeStatus.newBuilder()
+                        .setNode(node.name())
+                        .setAgentIncarnation("process")
+                        .setRole(NodeRole.NODE_ROLE_STANDBY)
+                        .setState(NodeState.NODE_STATE_STREAMING)
+                        .setUpstream(ClusterStates.NODE_A.name())
+                        .setTimeline(2)
+                        .setLsn(0x300_0000)
+                        .setReplayLsn(0x300_0000)
+                        .setSystemIdentifier(ClusterStates.SYSTEM_IDENTIFIER)
+                        .setDataDirectory(DataDirectory.DATA_DIRECTORY_PRESENT)
+                        .setIncarnation(ClusterStates.incarnation(node).toString())
+                        .setAdmitsClients(true)
+                        .setGuardAlive(true));
+    }
+
+    synchronized void says(NodeId node, Consumer<NodeStatus.Builder> change) {
+        change.accept(Objects.requireNonNull(statuses.get(node)));
+    }
+
+    synchronized void silence(NodeId node) {
+        silent.add(node);
+    }
+
+    synchronized void change(UnaryOperator<ClusterState> change) {
+        state = change.apply(state);
+    }
+
+    void decide(List<LoggedDecision> decisions) {
+        change(before ->
+                before.change().decisions(before.decisions().with(decisions)).build());
+    }
+
+    /** For the agent this time passes, in steps that are no pause to it. */
+    void pass(Duration time) {
+        for (long second = 0; second < time.toSeconds(); second++) {
+            skippedNanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            document("events.json");
+        }
+    }
+
+    private synchronized Sight sight() {
+        Map<NodeId, SeenStatus> seen = new TreeMap<>();
+        statuses.forEach((node, status) -> {
+            try {
+                Duration age = Duration.ofMillis(silent.contains(node) ? 7_000 : 100);
+                seen.put(node, new SeenStatus(NodeStatusCodec.decode(status.build()), age));
+            } catch (CodecException e) {
+                throw new AssertionError("no agent says " + status, e);
+            }
+        });
+        Optional<NodeId> leader = Optional.of(SELF);
+        return Sight.of(
+                new ClusterView(state, seen, SeenStatus.FRESH),
+                isConfirmed -> new AnswerSource(SELF, leader, 3, true, isConfirmed, Optional.empty()));
+    }
+
+    ClusterStatus status() {
+        Sight sight = sight();
+        return new StatusAnswer(name).status(sight.view(), sight.source());
+    }
+
+    ClusterHistory history() {
+        Sight sight = sight();
+        return new StatusAnswer(name).history(sight.view(), sight.source());
+    }
+
+    JsonNode document(String file) {
+        try {
+            return new ObjectMapper()
+                    .readTree(page.at("/ui/" + file, Map.of())
+                            .orElseThrow()
+                            .orTimeout(30, TimeUnit.SECONDS)
+                            .join()
+                            .text());
+        } catch (JsonProcessingException e) {
+            throw new AssertionError(file + " is no JSON", e);
+        }
+    }
+
+    /** Returns where the page is. */
+    String listen() throws ListenException {
+        Answers answers = new Answers(
+                () -> {
+                    throw new AssertionError("the page asks for no health check");
+                },
+                page);
+        server = Optional.of(
+                HttpServer.start(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "a test", answers));
+        return "http://127.0.0.1:" + server.get().port() + "/ui";
+    }
+
+    @Override
+    public void close() {
+        server.ifPresent(HttpServer::close);
+        page.close();
+    }
+}

@@ -1,0 +1,45 @@
+package io.quorate.deploy.page;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** What can be told of alert rules and dashboard without Prometheus. The manual names every metric that there is: the agent's tests see to it. */
+class MonitoringFilesTest {
+    private static final Pattern METRIC = Pattern.compile("quorate_[a-z_]*[a-z]\\b");
+
+    @Test
+    void each_alert_links_to_its_own_part_of_the_manual() throws IOException {
+        List<JsonNode> rules = MonitoringFiles.rules();
+
+        assertThat(Files.readAllLines(MonitoringFiles.DEPLOY.resolve("docs/alerts.md")))
+                .filteredOn(line -> line.startsWith("### "))
+                .isNotEmpty()
+                .isEqualTo(rules.stream()
+                        .map(rule -> "### " + rule.path("alert").asText())
+                        .toList());
+        assertThat(rules)
+                .allSatisfy(
+                        rule -> assertThat(rule.at("/annotations/runbook_url").asText())
+                                .isEqualTo("file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#"
+                                        + rule.path("alert").asText().toLowerCase(Locale.ROOT)));
+    }
+
+    @Test
+    void rules_and_panels_ask_only_for_metrics_that_there_are() throws IOException {
+        String manual = Files.readString(MonitoringFiles.DEPLOY.resolve("docs/monitoring.md"));
+        List<String> queries = new ArrayList<>(MonitoringFiles.queries());
+        MonitoringFiles.rules().forEach(rule -> queries.add(rule.path("expr").asText()));
+
+        assertThat(METRIC.matcher(String.join(" ", queries)).results())
+                .isNotEmpty()
+                .allSatisfy(metric -> assertThat(manual).contains("`" + metric.group() + "`"));
+    }
+}

@@ -1,0 +1,141 @@
+package io.quorate.deploy.page;
+
+import static io.quorate.consensus.model.ClusterStates.NODE_A;
+import static io.quorate.consensus.model.ClusterStates.NODE_C;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.agent.api.ListenException;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.LoggedDecision;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PauseState;
+import io.quorate.proto.v1.BackupFigures;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The page in a real browser, with what no small cluster has: markup in names, fifty nodes, a full log of events, clocks that are a year wrong. */
+@Tag("slow")
+class OddPageIT {
+    private static final String MARKUP = "<img src=x onerror=\"document.title='run'\"><b>&amp;</b></script>";
+    private static final Duration YEAR = Duration.ofDays(365);
+    private static final Instant NIGHT = Instant.parse("2026-03-01T03:00:00Z");
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void markup_in_names_stays_text_and_a_command_is_copied() throws IOException, ListenException {
+        try (MadeUpCluster cluster = new MadeUpCluster(MARKUP);
+                Browser browser = Browser.start(directory)) {
+            cluster.change(state -> state.change()
+                    .pause(new PauseState(PauseState.Kind.PAUSED, 0, MARKUP))
+                    .build());
+            cluster.decide(List.of(new LoggedDecision(
+                    NODE_A, ClusterStates.EPOCH, "O01", "refuses " + MARKUP, List.of(MARKUP), MARKUP, 0)));
+            cluster.says(
+                    NODE_A,
+                    it -> it.setHttpUrl("javascript:document.title='run'//").setOperation(MARKUP));
+            browser.open(cluster.listen());
+            browser.awaitText("#list", "refuses " + MARKUP + ", asked by " + MARKUP);
+            browser.click("summary");
+
+            assertThat(browser.text("header")).contains(MARKUP + " · seen from node-b");
+            assertThat(browser.text("#problems")).contains("paused by " + MARKUP);
+            assertThat(browser.text("#nodes")).contains(MARKUP);
+            assertThat(browser.texts("details li")).containsExactly(MARKUP);
+            assertThat(browser.texts("img, a")).isEmpty();
+            assertThat(browser.run("return document.title").asText()).endsWith(MARKUP);
+            browser.click("#problems button");
+            assertThat(browser.clipboard()).isEqualTo("clusterctl resume");
+            browser.lookOnAllScreens("markup");
+        }
+    }
+
+    @Test
+    void all_events_of_fifty_nodes_can_be_read_and_one_stays_open_while_more_come()
+            throws IOException, ListenException {
+        try (MadeUpCluster cluster = new MadeUpCluster("fifty");
+                Browser browser = Browser.start(directory)) {
+            List<NodeId> nodes = IntStream.rangeClosed(4, 50)
+                    .mapToObj(number -> new NodeId("database-in-the-far-west-no-" + number))
+                    .toList();
+            nodes.forEach(cluster::add);
+            cluster.decide(IntStream.range(0, 600)
+                    .mapToObj(number -> follows(nodes.get(number % nodes.size()), NIGHT.plusSeconds(number)))
+                    .toList());
+            browser.open(cluster.listen());
+            browser.awaitText("#list", "follow it");
+            assertThat(browser.texts("#nodes td:first-child")).hasSize(50);
+            assertThat(browser.run(Loading.BYTES).asInt()).isLessThan(100_000);
+
+            while (!browser.run("return document.getElementById('older').hidden")
+                    .asBoolean()) {
+                int before = browser.texts("summary").size();
+                browser.click("#older");
+                browser.await("more events", () -> browser.texts("summary").size() > before);
+            }
+            browser.click("details[data-number='598'] summary");
+            cluster.decide(List.of(follows(NODE_C, NIGHT)));
+            browser.awaitText("details:first-child", "node-c");
+
+            assertThat(browser.run(
+                            "return [...document.querySelectorAll('details')].map(each => +each.dataset.number)"))
+                    .extracting(JsonNode::asInt)
+                    .isEqualTo(IntStream.iterate(601, number -> number - 1)
+                            .limit(500)
+                            .boxed()
+                            .toList());
+            assertThat(browser.text("details[open]"))
+                    .contains("Rule N50: a primary is recorded", "PostgreSQL is in recovery");
+            browser.lookOnAllScreens("fifty-nodes");
+        }
+    }
+
+    @Test
+    void no_wrong_clock_has_a_part_in_an_age() throws IOException, ListenException {
+        try (MadeUpCluster cluster = new MadeUpCluster("orders");
+                Browser browser = Browser.start(directory)) {
+            cluster.says(
+                    NODE_A,
+                    it -> it.setBackups(BackupFigures.newBuilder()
+                            .setWanted(true)
+                            .setProofAgeMs(Duration.ofHours(5).toMillis())));
+            cluster.decide(List.of(follows(NODE_C, NIGHT)));
+            cluster.pass(Duration.ofSeconds(10));
+            cluster.decide(List.of(
+                    follows(NODE_A, Instant.now().plus(YEAR)),
+                    follows(NODE_C, Instant.now().minus(YEAR))));
+            cluster.pass(Duration.ofMinutes(3));
+            browser.runFirst("const right = Date.now; Date.now = () => right() + "
+                    + YEAR.multipliedBy(3).toMillis());
+            browser.open(cluster.listen());
+            browser.awaitText("#list", "follow it");
+
+            assertThat(browser.texts("#list time"))
+                    .containsExactly("3 min ago", "3 min ago", "2026-03-01 03:00:00 UTC by node-c's clock");
+            assertThat(browser.text("#backups")).contains("Last proved backup 5 h ago");
+            assertThat(browser.text("h1")).isEqualTo("node-a takes writes");
+            assertThat(browser.text("#left")).matches("[0-4]\\.\\d s left");
+            browser.lookOnAllScreens("wrong-clocks");
+        }
+    }
+
+    private static LoggedDecision follows(NodeId node, Instant told) {
+        return new LoggedDecision(
+                node,
+                ClusterStates.EPOCH,
+                "N50",
+                "a primary is recorded and this node is in its line: follow it",
+                List.of("another node holds the lease", "PostgreSQL is in recovery"),
+                "",
+                told.toEpochMilli());
+    }
+}

@@ -1,0 +1,188 @@
+package io.quorate.deploy.page;
+
+import static io.quorate.consensus.model.ClusterStates.NODE_A;
+import static io.quorate.consensus.model.ClusterStates.NODE_B;
+import static io.quorate.consensus.model.ClusterStates.NODE_C;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.client.render.StatusTable;
+import io.quorate.client.render.Style;
+import io.quorate.client.view.BackupState;
+import io.quorate.client.view.EpochBegin;
+import io.quorate.client.view.MemberView;
+import io.quorate.client.view.ProblemList;
+import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Durability;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.proto.v1.BackupFigures;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.NodeRole;
+import io.quorate.proto.v1.NodeState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The page and {@code clusterctl} share no code beyond the agent's list of problems. Here both are shown the same cluster. */
+class PageAndStatusTest {
+    private final MadeUpCluster cluster = new MadeUpCluster("orders");
+
+    @AfterEach
+    void end() {
+        cluster.close();
+    }
+
+    static Stream<Arguments> situations() {
+        return Stream.of(
+                situation("healthy", "yes", cluster -> {}),
+                situation("a standby lost", "yes", cluster -> cluster.silence(NODE_C)),
+                situation("a standby behind", "yes", cluster -> cluster.says(NODE_C, it -> it.setLsn(0x100_0000))),
+                situation(
+                        "paused",
+                        "yes",
+                        cluster -> cluster.change(state -> ClusterStates.quorum(ClusterStates.paused()))),
+                situation("the primary silent", "not_known", cluster -> cluster.silence(NODE_A)),
+                situation(
+                        "no majority",
+                        "not_known",
+                        cluster -> List.of(NODE_A, NODE_C).forEach(cluster::silence)),
+                situation(
+                        "a lease that ran out", "no", cluster -> cluster.says(NODE_A, it -> it.setLeaseRemainingMs(0))),
+                situation(
+                        "no client admitted", "no", cluster -> cluster.says(NODE_A, it -> it.setAdmitsClients(false))),
+                situation(
+                        "not established",
+                        "no",
+                        cluster -> cluster.change(
+                                state -> state.change().sync(Optional.empty()).build())),
+                situation("a vacancy", "no", PageAndStatusTest::vacate),
+                situation("strict without standbys", "no", cluster -> {
+                    use(cluster, Durability.STRICT);
+                    List.of(NODE_B, NODE_C)
+                            .forEach(node -> cluster.says(node, it -> it.setState(NodeState.NODE_STATE_CATCHING_UP)));
+                }));
+    }
+
+    private static Arguments situation(String name, String writes, Consumer<MadeUpCluster> making) {
+        return Arguments.argumentSet(name, writes, making);
+    }
+
+    private static void vacate(MadeUpCluster cluster) {
+        cluster.change(state -> ClusterStates.quorum(ClusterStates.expired()));
+        cluster.says(NODE_A, it -> it.setRole(NodeRole.NODE_ROLE_UNSPECIFIED).setState(NodeState.NODE_STATE_STOPPED));
+        cluster.says(NODE_C, it -> it.addProblems("PostgreSQL does not answer"));
+    }
+
+    private static void use(MadeUpCluster cluster, Durability durability) {
+        ClusterSettings usual = ClusterSettings.DEFAULT;
+        ClusterSettings settings = new ClusterSettings(
+                usual.leaseDuration(), usual.leaseMargin(), usual.renewalInterval(), durability, 1, 1 << 20);
+        cluster.change(state -> state.change().settings(settings).build());
+    }
+
+    @ParameterizedTest
+    @MethodSource("situations")
+    void both_tell_the_same_writer_problems_and_nodes(String writes, Consumer<MadeUpCluster> making) {
+        making.accept(cluster);
+        JsonNode page = cluster.document("now.json");
+        ClusterStatus status = cluster.status();
+
+        assertThat(page.path("writes").asText()).isEqualTo(writes);
+        assertThat(new StatusTable(Style.PLAIN)
+                        .watched(status, Optional.empty())
+                        .lines()
+                        .toList()
+                        .get(1))
+                .startsWith(Map.of("yes", "node-a takes writes", "not_known", "not known who writes: ")
+                        .getOrDefault(
+                                writes,
+                                "nobody can write: " + page.path("detail").asText()));
+        assertThat(rows(page.path("problems"), "node", "what", "remedy"))
+                .isEqualTo(ProblemList.of(status).stream()
+                        // The page has that as its headline.
+                        .filter(problem -> !problem.getWhat().startsWith("no majority confirmed"))
+                        .map(problem -> problem.getNode() + "|" + problem.getWhat() + "|" + problem.getRemedy())
+                        .toList());
+        assertThat(rows(page.path("nodes"), "name", "role", "state", "timeline", "lag_bytes"))
+                .isEqualTo(status.getMembersList().stream()
+                        .map(MemberView::of)
+                        .map(member -> String.join(
+                                "|",
+                                member.name(),
+                                member.role().word(),
+                                member.state().orElseThrow().word(),
+                                member.timeline().map(String::valueOf).orElse(""),
+                                member.lagBytes().map(String::valueOf).orElse("")))
+                        .toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            QUORUM | 2          | the lease of node-a expired        | 0   | nothing
+            QUORUM | 2          | the lease of node-a expired        | 512 | unacknowledged
+            QUORUM | 2          | failover to node-b by alice        | 0   | not_known
+            STRICT | 2          | failover to node-b by alice        | 512 | writes
+            QUORUM | 1000000002 | the lease of node-a expired        | 0   | not_known
+            ASYNC  | 2          | node-a released the lease: it died | 0   | not_known
+            ASYNC  | 2          | the lease of node-a expired        | 512 | writes
+            ASYNC  | 2          | switchover from node-a to node-b   | 0   | nothing
+            """)
+    void both_tell_the_same_loss(Durability durability, long epoch, String reason, long lostBytes, String loss) {
+        use(cluster, durability);
+        Promotion next = new Promotion(
+                new Epoch(epoch),
+                1,
+                NODE_B,
+                new Timeline(3),
+                ClusterStates.TIMELINE,
+                ClusterStates.FORK,
+                reason,
+                lostBytes);
+        cluster.change(state ->
+                state.change().history(List.of(state.history().get(0), next)).build());
+
+        assertThat(rows(cluster.document("now.json").path("epochs"), "loss")).containsExactly(loss, "first");
+        assertThat(EpochBegin.of(
+                        cluster.history(), cluster.status().getSettings().getDurability()))
+                .extracting(begin -> begin.loss().name().toLowerCase(Locale.ROOT))
+                .containsExactly(loss, "first");
+    }
+
+    @Test
+    void both_count_the_proof_of_a_node_that_is_gone() {
+        BackupFigures.Builder wanted = BackupFigures.newBuilder().setWanted(true);
+        cluster.says(
+                NODE_A,
+                it -> it.setBackups(wanted.clone().setBackupAgeMs(60_000).setProofAgeMs(900_000)));
+        cluster.says(NODE_C, it -> it.setBackups(wanted.clone().setProofAgeMs(30_000)));
+        cluster.silence(NODE_C);
+        JsonNode page = cluster.document("now.json").path("backups");
+        BackupState status = BackupState.of(cluster.status()).orElseThrow();
+
+        assertThat(status.proofAge())
+                .contains(37_000L)
+                .contains(page.path("proof_age_ms").asLong());
+        assertThat(status.backupAge()).contains(page.path("backup_age_ms").asLong());
+    }
+
+    private static List<String> rows(JsonNode array, String... fields) {
+        List<String> rows = new ArrayList<>();
+        array.forEach(row -> rows.add(
+                Stream.of(fields).map(field -> row.path(field).asText()).collect(Collectors.joining("|"))));
+        return rows;
+    }
+}
