@@ -5,6 +5,7 @@ import io.quorate.agent.api.ApiIdentity;
 import io.quorate.agent.api.ApiServer;
 import io.quorate.agent.api.CheckCalls;
 import io.quorate.agent.api.ClusterService;
+import io.quorate.agent.api.ClusterViews;
 import io.quorate.agent.api.ListenException;
 import io.quorate.agent.api.Newcomers;
 import io.quorate.agent.api.RecoveryCalls;
@@ -169,7 +170,7 @@ public final class Agent implements AutoCloseable {
         PeerService peers = new PeerService(log, board, channels, answers(founding, log, board), group);
         founding.stopAnswering();
         openApi(List.of(peers, cluster, clients.service()));
-        openFor(clients, () -> new NodeSnapshots(identity(), exchange, clock, log));
+        openFor(clients, () -> new NodeSnapshots(identity(), exchange, clock, log), cluster.views());
         begin(loop, exchange);
     }
 
@@ -204,9 +205,10 @@ public final class Agent implements AutoCloseable {
         opened(ApiServer.start(address, "listen.api", services, transport.connections()));
     }
 
-    private void openFor(ClientSide clients, Supplier<NodeSnapshots> snapshots) throws ListenException {
+    private void openFor(ClientSide clients, Supplier<NodeSnapshots> snapshots, ClusterViews views)
+            throws ListenException {
         clientSide = Optional.of(clients);
-        opened(clients.listen(snapshots));
+        opened(clients.listen(snapshots, identity(), views));
     }
 
     private LeftBehind leftBehind() {

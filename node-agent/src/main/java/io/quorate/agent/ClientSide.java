@@ -1,6 +1,8 @@
 package io.quorate.agent;
 
 import io.grpc.BindableService;
+import io.quorate.agent.api.ApiIdentity;
+import io.quorate.agent.api.ClusterViews;
 import io.quorate.agent.api.ListenException;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
@@ -11,6 +13,8 @@ import io.quorate.agent.journal.Journal;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.page.Page;
+import io.quorate.agent.page.Sight;
 import io.quorate.agent.pool.PoolService;
 import io.quorate.agent.pool.Pools;
 import io.quorate.consensus.log.ClusterLog;
@@ -23,7 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Tells what the loop says of this node to all that lead clients to it, too: pools, load balancers, the operator's hook. */
+/** Tells what the loop says of this node to all that lead clients to it, too: pools, load balancers, the operator's hook. Serves the page. */
 final class ClientSide implements StatusSink, AutoCloseable {
     /** Whoever has stopped the node waits for it. */
     private static final Duration LONGEST_LAST_CALL = Duration.ofSeconds(10);
@@ -34,6 +38,8 @@ final class ClientSide implements StatusSink, AutoCloseable {
     private final Pools pools;
     private final Optional<RoleHook> hook;
     private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
+    private volatile Optional<Page> page = Optional.empty();
+
     /** Owned by the loop thread. */
     private Optional<NodeStatus> last = Optional.empty();
 
@@ -57,10 +63,14 @@ final class ClientSide implements StatusSink, AutoCloseable {
      * @param snapshots makes one for each thread that asks
      * @return what ends the listening, before the loop ends
      */
-    AutoCloseable listen(Supplier<NodeSnapshots> snapshots) throws ListenException {
+    AutoCloseable listen(Supplier<NodeSnapshots> snapshots, ApiIdentity identity, ClusterViews views)
+            throws ListenException {
         Optional<Address> http = config.listen().http();
         if (http.isPresent()) {
-            servers.add(HttpServer.start(http.get().toSocketAddress(), "listen.http", new Answers(snapshots.get())));
+            Page shown = Page.start(identity, () -> Sight.of(views.now(), views::vantage), System::nanoTime);
+            page = Optional.of(shown);
+            Answers answers = new Answers(snapshots.get(), shown);
+            servers.add(HttpServer.start(http.get().toSocketAddress(), "listen.http", answers));
         }
         Optional<Address> role = config.listen().role();
         if (role.isPresent()) {
@@ -106,6 +116,8 @@ final class ClientSide implements StatusSink, AutoCloseable {
     private void stopListening() {
         servers.forEach(HttpServer::close);
         servers.clear();
+        page.ifPresent(Page::close);
+        page = Optional.empty();
     }
 
     @Override

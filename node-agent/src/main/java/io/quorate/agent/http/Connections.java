@@ -78,6 +78,7 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     private static void speakHttp(ChannelPipeline pipeline, Answers answers, HeldChecks checks) {
         pipeline.addLast(new AgentCheck(checks, LONGEST_LINE))
                 .addLast(new HttpServerCodec(LONGEST_LINE, LONGEST_HEADERS, LONGEST_HEADERS))
+                .addLast(new SiteRequest(answers.site()))
                 .addLast(new OneRequest(answers));
     }
 
