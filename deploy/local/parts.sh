@@ -47,6 +47,8 @@ run_parts() {
         -Dsimulation.eager=true -Dsimulation.record="$project_root/target/simulated-eager-lives.tsv"
     part "a round of endurance" -Pendurance "${only[@]}" -Dit.test='*IT,!OverheadIT' -Dendurance.rounds=1 \
         -Dendurance.record="$project_root/target/endurance-$commit.txt"
+    part "a round of the benchmark" -pl deploy "${only[@]}" -Dit.test=BenchmarkIT -Dbenchmark.rounds=1 \
+        -Dbenchmark.output="$project_root/target"
     part "overhead" -Pendurance -pl deploy "${only[@]}" -Dit.test=OverheadIT
     tell_parts
 }

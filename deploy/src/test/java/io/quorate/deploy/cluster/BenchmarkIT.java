@@ -34,7 +34,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 class BenchmarkIT {
     private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 10);
     private static final List<String> PARTS = listed("benchmark.parts", "postmaster,switchover,host,cut,idle,commands");
-    private static final Map<String, String> SETTINGS = Map.of();
+    private static final boolean IS_EAGER = Boolean.getBoolean("benchmark.eager");
+
+    /** No lease is doubted for 30 renewals after an eager failover. */
+    private static final Duration AFTER_EAGER = Duration.ofSeconds(IS_EAGER ? 30 : 0);
 
     /** What the last fault has caused is over by then. Rounds differ by a fraction of a renewal's interval. */
     private static final Duration SETTLE = Duration.ofSeconds(3);
@@ -55,8 +58,16 @@ class BenchmarkIT {
         report.condition("processors", Integer.toString(Runtime.getRuntime().availableProcessors()));
         report.condition(
                 "load before", Files.readString(Path.of("/proc/loadavg")).split(" ", 2)[0]);
+        report.condition("eager failover", IS_EAGER ? "on" : "off");
         report.condition("Java", System.getProperty("java.version"));
-        report.condition("PostgreSQL", LocalCluster.postgresPrograms().toString());
+        report.condition(
+                "PostgreSQL",
+                ProgramRun.of(
+                                Map.of(),
+                                SETTLE.multipliedBy(10),
+                                List.of(LocalCluster.postgresPrograms() + "/postgres", "--version"))
+                        .stdout()
+                        .strip());
     }
 
     @AfterAll
@@ -70,7 +81,8 @@ class BenchmarkIT {
     void clusters_on_this_machine_lose_no_row() throws IOException, SQLException {
         assumeTrue(!PARTS.equals(List.of("cut")));
         for (String nodes : listed("benchmark.nodes", "3")) {
-            try (LocalCluster cluster = LocalCluster.up(Integer.parseInt(nodes), SETTINGS)) {
+            try (LocalCluster cluster =
+                    LocalCluster.found(new ClusterShape(Integer.parseInt(nodes), false, Map.of(), IS_EAGER))) {
                 measure(cluster, nodes + " nodes, ");
             }
         }
@@ -82,7 +94,7 @@ class BenchmarkIT {
         Optional<String> obstacle = NodeNetwork.obstacle();
         obstacle.ifPresent(why -> report.condition("no network was cut", why));
         assumeTrue(obstacle.isEmpty());
-        try (NetworkedCluster cluster = NetworkedCluster.up()) {
+        try (NetworkedCluster cluster = NetworkedCluster.up(IS_EAGER)) {
             for (int round = 0; round < ROUNDS; round++) {
                 cut(cluster, round);
             }
@@ -104,6 +116,7 @@ class BenchmarkIT {
             pause(cluster, size + "switchover", round, primary -> cluster.succeed("clusterctl", "switchover", "--yes"));
         }
         for (int round = 0; round < ROUNDS && PARTS.contains("host"); round++) {
+            rest(round > 0 ? AFTER_EAGER : Duration.ZERO);
             pause(cluster, size + "host lost", round, primary -> cluster.crash(primary, "host"));
         }
     }

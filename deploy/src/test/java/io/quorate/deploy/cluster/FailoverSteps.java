@@ -14,6 +14,7 @@ final class FailoverSteps {
     private static final List<Step> STEPS = List.of(
             new Step("death seen", "rule=\"N15\""),
             new Step("vacancy seen by a standby", "rule=\"N46\""),
+            new Step("doubted", "rule=\"N66\""),
             new Step("promises complete", "action=\"GrantLease"),
             new Step("granted and renewed", "rule=\"N34\""),
             new Step("promoted and recorded", "rule=\"N50\""),

@@ -55,11 +55,16 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     static NetworkedCluster up() throws IOException {
+        return up(false);
+    }
+
+    /** @param isEager it is founded with eager failover */
+    static NetworkedCluster up(boolean isEager) throws IOException {
         UnpackedPrograms programs = UnpackedPrograms.ofThisRun();
         NodeNetwork network = NodeNetwork.of(NAMES);
         NetworkedCluster cluster = new NetworkedCluster(programs, network);
         try {
-            cluster.found();
+            cluster.found(isEager);
             return cluster;
         } catch (IOException | RuntimeException | Error e) {
             cluster.close();
@@ -119,14 +124,15 @@ final class NetworkedCluster implements AutoCloseable {
         return text.toString();
     }
 
-    private void found() throws IOException {
+    private void found(boolean isEager) throws IOException {
         Files.createSymbolicLink(home.directory().resolve("dist"), programs.programs());
         Files.copy(LocalCluster.SCRIPTS.resolve("supervise"), home.directory().resolve("supervise"));
         Path founding = Files.createFile(home.directory().resolve("founding"));
         for (String name : NAMES) {
             String directories = node(name) + "/log " + node(name) + "/lease";
             succeed(ServerAccount.command(List.of("sh", "-c", "umask 077 && mkdir -p " + directories)));
-            Files.writeString(node(name).resolve("quorate-agent.yaml"), yaml(name));
+            Files.writeString(
+                    node(name).resolve("quorate-agent.yaml"), yaml(name) + (isEager ? "eager_failover: true\n" : ""));
         }
         NAMES.forEach(this::start);
         awaitWhole();
