@@ -4,6 +4,7 @@ epoch: 3
 primary: "n1"
 paused: false
 durability: "quorum"
+eager_failover: false
 sync:
   epoch: 3
   holder: "n1"

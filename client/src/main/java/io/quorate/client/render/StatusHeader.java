@@ -26,6 +26,11 @@ final class StatusHeader {
     String details(ClusterStatus status) {
         StringBuilder lines = new StringBuilder();
         lines.append(new DurabilityText(style).render(status)).append('\n');
+        if (status.getSettings().getEagerFailover()) {
+            lines.append("eager failover: on");
+            lines.append(status.getLease().getIsDoubted() ? style.yellow(", and the lease is doubted") : "");
+            lines.append('\n');
+        }
         lines.append(lease(status)).append('\n');
         Optional<BackupState> backups = BackupState.of(status);
         if (backups.isPresent()) {

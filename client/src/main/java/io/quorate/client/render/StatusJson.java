@@ -30,6 +30,9 @@ public final class StatusJson {
         json.field("primary", Words.orNull(status.getPrimary()));
         json.flag("paused", Words.isPaused(status.getPause()));
         json.field("durability", Words.durability(status.getSettings().getDurability()));
+        json.flag(
+                "eager_failover",
+                Optional.of(status.getSettings().getEagerFailover()).filter(isOn -> status.hasSettings()));
         writeSync(json, status);
         json.field("source", Words.source(status.getSource()));
         json.field("coordinator", Words.orNull(status.getCoordinator()));

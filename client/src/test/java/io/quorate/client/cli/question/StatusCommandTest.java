@@ -67,6 +67,17 @@ class StatusCommandTest {
     }
 
     @Test
+    void eager_failover_is_told_where_it_is_on_and_so_is_a_doubt() {
+        ClusterStatus.Builder eager = Statuses.healthy();
+        assertThat(telling(eager).run("status").out()).doesNotContain("eager");
+
+        eager.getSettingsBuilder().setEagerFailover(true);
+        assertThat(telling(eager).run("status").out()).contains("eager failover: on\n");
+        eager.getLeaseBuilder().setIsDoubted(true);
+        assertThat(telling(eager).run("status").out()).contains("eager failover: on, and the lease is doubted");
+    }
+
+    @Test
     void a_lost_node_is_exit_code_5() {
         assertThat(telling(Statuses.degraded()).run("status").status()).isEqualTo(ExitCode.DEGRADED.number());
     }
