@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
@@ -95,9 +96,10 @@ public final class DoubtWatch implements AutoCloseable {
         isSuspicious = isOn && isSilent;
 
         boolean isHolder = held.filter(each -> each.holder().equals(self)).isPresent();
-        boolean isAlone = isOn && isHolder && isStill && silence.compareTo(Patience.SHORTEST) >= 0;
+        boolean isAlone =
+                isOn && isHolder && isStill && couldBeReplaced(state) && silence.compareTo(Patience.SHORTEST) >= 0;
         unheardAt = isAlone || unheardAt.equals(count) ? count : Optional.empty();
-        boolean isMissed = misses(state, server, isSilent && !isHolder, now) && isStill;
+        boolean isMissed = misses(state, server, isSilent && !isHolder, now) && isStill && hasReplayedAll(server);
         Duration sinceDoubt = doubt.after(state.doubtedAt(), now);
         return new Hearing(
                 isHolder ? Duration.ZERO : silence,
@@ -136,6 +138,22 @@ public final class DoubtWatch implements AutoCloseable {
         }
         probe.forget();
         return false;
+    }
+
+    /** Sessions are not ended for an election that cannot come. False alarms do not count here: another coordinator knows of none. */
+    private static boolean couldBeReplaced(ClusterState state) {
+        ClusterSettings settings = state.settings();
+        int standbys =
+                state.established().map(record -> record.members().size()).orElse(0);
+        return (settings.durability() != Durability.STRICT || standbys > settings.acknowledgements())
+                && state.lease()
+                        .filter(held -> Patience.isYoung(held, settings))
+                        .isEmpty();
+    }
+
+    /** One that is cut with WAL left to replay receives nothing until it is through, however soon the alarm turns out to be false. */
+    private static boolean hasReplayedAll(Optional<ServerObservation> server) {
+        return server.filter(ServerObservation::isLocalReplayFinished).isPresent();
     }
 
     /** What a standby has received, or a primary has had confirmed. */

@@ -39,7 +39,7 @@ final class Patience {
     }
 
     /** By its renewals, which every coordinator knows. */
-    private static boolean isYoung(Lease lease, ClusterSettings settings) {
+    static boolean isYoung(Lease lease, ClusterSettings settings) {
         return lease.predecessor().filter(Vacancy::wasDoubted).isPresent()
                 && settings.renewalInterval().multipliedBy(lease.renewals()).compareTo(AFTER_GRANT) < 0;
     }

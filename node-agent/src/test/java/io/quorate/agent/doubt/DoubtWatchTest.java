@@ -13,12 +13,15 @@ import io.quorate.agent.observation.Hearing;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
@@ -33,6 +36,8 @@ class DoubtWatchTest {
     private static final Duration TURN = Duration.ofMillis(100);
 
     private final Postmaster postmaster = new Postmaster();
+    private ServerObservation server =
+            Observations.server(ServerProcess.IN_RECOVERY).build();
     private long now;
     private long heardAt;
 
@@ -60,6 +65,28 @@ class DoubtWatchTest {
         assertThat(turns(watch, eager(), 7).missed()).contains(EPOCH);
         heardAt = now;
         assertThat(turns(watch, eager(), 1).missed()).isEmpty();
+    }
+
+    @Test
+    void a_standby_misses_nobody_until_it_has_replayed_what_it_has() {
+        DoubtWatch watch = watch(NODE_B);
+        ServerObservation through = server;
+        server = Observations.server(ServerProcess.IN_RECOVERY).replaying().build();
+        assertThat(turns(watch, eager(), 30).missed()).isEmpty();
+
+        server = through;
+        assertThat(turns(watch, eager(), 1).missed()).contains(EPOCH);
+    }
+
+    @Test
+    void a_holder_that_could_not_be_replaced_keeps_its_clients() {
+        ClusterSettings usual = eager().settings();
+        ClusterSettings strict = new ClusterSettings(
+                usual.leaseDuration(), usual.leaseMargin(), usual.renewalInterval(), Durability.STRICT, 2, 0, true);
+
+        assertThat(turns(watch(NODE_A), eager().change().settings(strict).build(), 40)
+                        .isUnheard())
+                .isFalse();
     }
 
     @Test
@@ -105,9 +132,7 @@ class DoubtWatchTest {
         Hearing last = Hearing.NONE;
         for (int i = 0; i < count; i++) {
             now += TURN.toNanos();
-            last = watch.turn(
-                    state,
-                    Optional.of(Observations.server(ServerProcess.IN_RECOVERY).build()));
+            last = watch.turn(state, Optional.of(server));
         }
         return last;
     }

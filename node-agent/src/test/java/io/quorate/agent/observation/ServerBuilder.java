@@ -18,6 +18,7 @@ public final class ServerBuilder {
     private boolean admitsClients;
     private boolean writesHang;
     private boolean hasPostmaster = true;
+    private boolean isReplaying;
 
     ServerBuilder(ServerProcess process) {
         this.process = process;
@@ -58,6 +59,11 @@ public final class ServerBuilder {
         return this;
     }
 
+    public ServerBuilder replaying() {
+        isReplaying = true;
+        return this;
+    }
+
     public ServerBuilder withoutPostmaster() {
         hasPostmaster = false;
         return this;
@@ -73,7 +79,7 @@ public final class ServerBuilder {
                 Optional.of(position),
                 Optional.empty(),
                 receiver,
-                process == ServerProcess.IN_RECOVERY,
+                process == ServerProcess.IN_RECOVERY && !isReplaying,
                 ClusterStates.EPOCH,
                 replication,
                 true,

@@ -68,7 +68,7 @@ public final class ClientAdmission {
     }
 
     /**
-     * New ones first, then those on their way in, then those that are there: two looks in a row must find none.
+     * New ones first, then those that are there, and again after those on their way in: two looks in a row must find none.
      *
      * @return who was told to leave and stays, for people; empty when nobody is left
      */
@@ -77,6 +77,8 @@ public final class ClientAdmission {
         // Always: a session may have read the files later than the postmaster.
         on.live().writeAdmission(false);
         on.live().reload(session, deadline);
+        // Those who are in need not wait for a login that hangs.
+        tellClients(session);
         List<String> logins = new LoginsInProgress(on).awaitOrEnd(session, deadline);
         return logins.isEmpty() ? end(session, deadline) : logins;
     }

@@ -36,7 +36,7 @@ public final class LocalDoubtSteps implements DoubtSteps {
     @Override
     public ActionResult<Void> refuseClients(Duration deadline) {
         return Attempts.settle("keep clients out", deadline, limit -> {
-            try (ServerSession session = on.sessions().open(limit)) {
+            try (ServerSession session = on.sessions().openQuickly(limit)) {
                 List<String> staying = new ClientAdmission(on).refuse(session, limit);
                 if (!staying.isEmpty()) {
                     throw new OperationFailed("these do not leave: " + String.join("; ", staying));
