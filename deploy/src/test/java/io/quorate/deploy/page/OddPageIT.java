@@ -101,8 +101,9 @@ class OddPageIT {
 
     @Test
     void no_wrong_clock_has_a_part_in_an_age() throws IOException, ListenException {
-        try (MadeUpCluster cluster = new MadeUpCluster("orders");
-                Browser browser = Browser.start(directory)) {
+        // The browser first: the eldest event is to be there when the agent starts.
+        try (Browser browser = Browser.start(directory);
+                MadeUpCluster cluster = new MadeUpCluster("orders")) {
             cluster.says(
                     NODE_A,
                     it -> it.setBackups(BackupFigures.newBuilder()
