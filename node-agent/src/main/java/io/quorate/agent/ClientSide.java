@@ -114,6 +114,7 @@ final class ClientSide implements StatusSink, AutoCloseable {
     }
 
     private void stopListening() {
+        pools.close();
         servers.forEach(HttpServer::close);
         servers.clear();
         page.ifPresent(Page::close);

@@ -15,7 +15,7 @@ public final class Follower {
 
     private final PoolReport self;
     private final Steering steering;
-    private final LatestPrimary latest = new LatestPrimary();
+    private final LatestPrimary latest = new LatestPrimary(System::nanoTime);
     private final Consumer<String> say;
 
     /**

@@ -8,6 +8,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A shell that stands beside each pause, because PgBouncer stays paused when whoever paused it has gone. Unless it is dismissed, it resumes:
@@ -34,12 +37,22 @@ final class ResumeGuard {
         words.add(String.valueOf(deadline.toSeconds()));
         words.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
         words.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx32m"));
-        words.addAll(List.of("-cp", System.getProperty("java.class.path", ""), ResumeMain.class.getName()));
+        words.addAll(List.of("-cp", classPath(System.getProperty("java.class.path", "")), ResumeMain.class.getName()));
         words.addAll(List.of(socket.toString(), command));
         return new ResumeGuard(new ProcessBuilder(words)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start());
+    }
+
+    /** The jars of one directory by a pattern: an upgrade gives them other names while this process goes on. */
+    static String classPath(String own) {
+        Set<String> directories = Stream.of(own.split(":", -1))
+                .map(entry -> entry.endsWith(".jar") ? entry.substring(0, entry.lastIndexOf('/') + 1) : "")
+                .collect(Collectors.toSet());
+        return directories.size() == 1 && !directories.contains("")
+                ? directories.iterator().next() + "*"
+                : own;
     }
 
     /** The pause is over. */

@@ -80,8 +80,13 @@ final class Steering {
     }
 
     private void steer(WritableNode primary, long asked) throws IOException, InterruptedException {
+        boolean isPauseOver = pause.filter(held -> held.switchover() != asked).isPresent();
+        // A mistake in the file keeps nobody waiting where the pool leads to the primary already.
+        if (isPauseOver && address.equals(primary.getPostgresAddress())) {
+            resume();
+        }
         point(primary);
-        if (pause.filter(held -> held.switchover() != asked).isPresent()) {
+        if (isPauseOver && pause.isPresent()) {
             resume();
         }
         if (asked == 0) {

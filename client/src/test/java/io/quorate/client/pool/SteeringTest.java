@@ -19,8 +19,8 @@ class SteeringTest {
     private final List<String> done = new ArrayList<>();
     private final List<String> said = new ArrayList<>();
     private final NotedPool pool = new NotedPool();
-    private final LatestPrimary latest = new LatestPrimary();
     private long now;
+    private final LatestPrimary latest = new LatestPrimary(() -> now);
     private long sequence;
     private final Steering steering = new Steering(pool, LONGEST, () -> now, said::add);
 
@@ -60,6 +60,20 @@ class SteeringTest {
         hear(primary("n3", 0));
 
         assertThat(done).containsExactly("pause");
+    }
+
+    @Test
+    void a_cluster_that_was_founded_anew_is_followed_when_nobody_speaks_of_the_old_epoch_any_more()
+            throws IOException, InterruptedException {
+        hear(primary("n1", 7));
+        hear(primary("n2", 1));
+        now += Duration.ofSeconds(16).toNanos();
+        hear(primary("n2", 1).setFirstHand(false));
+        assertThat(done).isEmpty();
+
+        hear(primary("n2", 1));
+
+        assertThat(done).containsExactly("point n2", "end former");
     }
 
     @Test

@@ -36,6 +36,6 @@ enum HookRole {
 
     /** A primary that does not answer goes on, or loses the lease. */
     private boolean mayOnlyHang(NodeStatus said) {
-        return said.state() == NodeState.STOPPED && (this == UNKNOWN || (this == PRIMARY && said.holdsLease()));
+        return said.state() == NodeState.STOPPED && said.holdsLease() && (this == UNKNOWN || this == PRIMARY);
     }
 }

@@ -119,6 +119,10 @@ final class HandOverOperation {
         if (!parts.statuses().pausePools(asked.id(), phase)) {
             return Optional.empty();
         }
+        // The stop would fail at once, and a server whose stop fails is killed.
+        if (Thread.currentThread().isInterrupted()) {
+            return Optional.of(calledOff("the primary's agent has ended", false));
+        }
         return (isStillAsked() ? obstacle() : Optional.of(OVERTAKEN)).map(reason -> calledOff(reason, false));
     }
 

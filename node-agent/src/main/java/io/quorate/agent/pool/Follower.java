@@ -25,7 +25,13 @@ final class Follower {
     }
 
     void hear(PoolReport latest, long now) {
-        report = latest;
+        // Whatever else it holds is not kept: there may be a thousand followers.
+        report = PoolReport.newBuilder()
+                .setName(shortened(latest.getName()))
+                .setDrainMs(latest.getDrainMs())
+                .setAnswersSwitchover(latest.getAnswersSwitchover())
+                .setTrouble(shortened(latest.getTrouble()))
+                .build();
         heardAt = now;
     }
 
@@ -67,5 +73,9 @@ final class Follower {
     /** It goes into logs. */
     private static String printable(String text) {
         return text.substring(0, Math.min(text.length(), LONGEST_TEXT)).replaceAll("\\p{Cntrl}", " ");
+    }
+
+    private static String shortened(String text) {
+        return text.substring(0, Math.min(text.length(), LONGEST_TEXT));
     }
 }

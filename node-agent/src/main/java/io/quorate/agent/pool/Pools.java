@@ -44,6 +44,7 @@ public final class Pools {
     private PrimaryNews last = PrimaryNews.getDefaultInstance();
     private long lastAt;
     private long pauseFor;
+    private boolean isClosed;
 
     /**
      * @param state as this node has applied it
@@ -94,6 +95,12 @@ public final class Pools {
         return true;
     }
 
+    /** The agent is about to end, and to send its followers away. Whoever waits for them is interrupted: their leaving is no answer. */
+    public synchronized void close() {
+        isClosed = true;
+        notifyAll();
+    }
+
     /** For people; empty when nobody was asked. */
     private synchronized String askToPause(long switchover) {
         pauseFor = switchover;
@@ -108,8 +115,14 @@ public final class Pools {
     }
 
     private synchronized List<String> awaitAnswers(long switchover, long start) throws InterruptedException {
-        while (own.filter(NodeStatus::takesWrites).isPresent() && isAnybodyAwaited(switchover, start)) {
+        while (!isClosed
+                && isPending(switchover)
+                && own.filter(NodeStatus::takesWrites).isPresent()
+                && isAnybodyAwaited(switchover, start)) {
             wait(LOOK_MS);
+        }
+        if (isClosed) {
+            throw new InterruptedException("the agent ends");
         }
         return followers.stream()
                 .flatMap(follower -> follower

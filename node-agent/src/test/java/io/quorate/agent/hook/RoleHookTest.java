@@ -68,7 +68,7 @@ class RoleHookTest {
 
     @Test
     void a_call_that_hangs_is_killed_with_what_it_has_started_and_people_are_told() throws IOException {
-        try (RoleHook hook = start("sleep 60 & echo $! >\"$0.pid\"; wait", Duration.ofSeconds(1))) {
+        try (RoleHook hook = start("sleep 60 & echo $! >\"$0.pid\"; wait", Duration.ofSeconds(3))) {
             hook.see(PRIMARY, new Epoch(1));
 
             await().atMost(PATIENCE).until(() -> !notes.isEmpty());
@@ -100,7 +100,9 @@ class RoleHookTest {
         NodeStatus unconfirmed = StatusBuilder.primary("n1").withoutLease().build();
 
         assertThat(HookRole.UNKNOWN.after(unconfirmed)).isEqualTo(HookRole.UNKNOWN);
-        assertThat(HookRole.UNKNOWN.after(DOWN)).isEqualTo(HookRole.UNKNOWN);
+        assertThat(HookRole.UNKNOWN.after(DOWN))
+                .as("fenced while its agent was away")
+                .isEqualTo(HookRole.NONE);
         assertThat(HookRole.PRIMARY.after(unconfirmed)).isEqualTo(HookRole.NONE);
         assertThat(HookRole.PRIMARY.after(CLOSED)).isEqualTo(HookRole.NONE);
         assertThat(HookRole.PRIMARY.after(DOWN)).isEqualTo(HookRole.NONE);

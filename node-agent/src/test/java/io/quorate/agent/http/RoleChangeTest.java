@@ -54,6 +54,8 @@ class RoleChangeTest {
 
     @Test
     void who_may_have_missed_a_change_between_two_checks_does_not_wait() {
+        // The first answer of a JVM may take longer than a change counts as fresh.
+        checks.ask("/primary", channel, word -> {});
         checks.changed();
         checks.ask("/primary?wait=3s", channel, words::add);
 

@@ -132,6 +132,25 @@ class PoolsTest {
     }
 
     @Test
+    void the_end_of_the_agent_is_no_answer_of_its_followers() {
+        await().atMost(PATIENCE).until(() -> pools.names().contains("web 1"));
+        pools.close();
+
+        assertThat(pools.pause(1, phases::add)).isTrue();
+
+        assertThat(Thread.interrupted()).isTrue();
+    }
+
+    @Test
+    void a_switchover_that_is_called_off_waits_no_longer() {
+        CompletableFuture<Boolean> paused = pause(1);
+
+        state = cluster.ended(aToB(1), false, "called off").state();
+
+        assertThat(paused).succeedsWithin(PATIENCE);
+    }
+
+    @Test
     void a_server_that_dies_meanwhile_ends_the_wait() {
         CompletableFuture<Boolean> paused = pause(1);
 
