@@ -48,6 +48,15 @@ groups:
           summary: "Writes in {{ $labels.cluster }} are on fewer standbys than wanted"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratetoofewcopies
 
+      - alert: QuorateWritesWait
+        expr: quorate_writes_wait == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No write is acknowledged in {{ $labels.cluster }}: too few standbys stream"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratewriteswait
+
       - alert: QuorateArchiveStuck
         expr: quorate_alarm_archive_stuck == 1
         labels:

@@ -7,6 +7,7 @@ import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.Promotion;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -25,7 +26,8 @@ public final class HistoryText {
         if (epochs.isEmpty()) {
             return "";
         }
-        EpochBegin last = epochs.get(0);
+        EpochBegin last =
+                epochs.stream().filter(HistoryText::isChange).findFirst().orElse(epochs.get(0));
         String holder = last.promotion().getHolder();
         String change = last.before()
                 .filter(before -> !before.equals(holder))
@@ -34,6 +36,12 @@ public final class HistoryText {
         return last.loss() == EpochBegin.Loss.FIRST
                 ? "no failover so far\n"
                 : "last change of primary: " + change + loss(last, style) + "\n";
+    }
+
+    /** An epoch of the same primary that cost nothing does not hide the change before it. */
+    private static boolean isChange(EpochBegin epoch) {
+        boolean isSame = epoch.before().equals(Optional.of(epoch.promotion().getHolder()));
+        return epoch.loss() != EpochBegin.Loss.FIRST && (!isSame || epoch.loss() != EpochBegin.Loss.NOTHING);
     }
 
     static String lastEpochs(List<EpochBegin> epochs, Style style) {

@@ -59,6 +59,9 @@ final class StatusHeader {
         if (isSilent) {
             return style.red("not known who writes: " + holder + " holds the lease and does not report");
         }
+        if (status.getLease().getIsDoubted()) {
+            return style.red("not known who writes: the lease of " + holder + " is doubted");
+        }
         return WritablePrimary.obstacle(status)
                 .map(why -> style.red("nobody can write: " + why))
                 .orElse(style.bold(holder + " takes writes"));

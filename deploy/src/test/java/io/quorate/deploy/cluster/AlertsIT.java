@@ -71,6 +71,7 @@ class AlertsIT {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             QuorateTooFewCopies    | quorate_acknowledgements_missing | 0     | 1        | 1
+            QuorateWritesWait      | quorate_writes_wait              | 0     | 1        | 1
             QuorateArchiveStuck    | quorate_alarm_archive_stuck      | 0     | 1        | 0
             QuorateBackupTrouble   | quorate_alarm_proof_failed       | 0     | 1        | 0
             QuorateStandbyLags     | quorate_lag_bytes                | 65536 | 17000000 | 5

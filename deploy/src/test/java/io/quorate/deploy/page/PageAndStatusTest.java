@@ -16,6 +16,7 @@ import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.proto.v1.BackupFigures;
@@ -69,6 +70,12 @@ class PageAndStatusTest {
                         "no",
                         cluster -> cluster.change(
                                 state -> state.change().sync(Optional.empty()).build())),
+                situation(
+                        "a doubted lease",
+                        "not_known",
+                        cluster -> cluster.change(state -> state.change()
+                                .lease(state.lease().map(Lease::doubted))
+                                .build())),
                 situation("a vacancy", "no", PageAndStatusTest::vacate),
                 situation("strict without standbys", "no", cluster -> {
                     use(cluster, Durability.STRICT);

@@ -4,10 +4,12 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.LeaseReport;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.Timeline;
 import java.time.Duration;
 import java.util.Optional;
@@ -69,9 +71,18 @@ final class Metrics {
 
     private void durability() {
         ClusterState state = snapshot.state();
-        int wanted = state.settings().durability() == Durability.ASYNC
-                ? 0
-                : state.settings().acknowledgements();
+        int asked = state.settings().acknowledgements();
+        int standbys =
+                (int) state.members().values().stream().filter(Member::isData).count() - 1;
+        int wanted = state.settings().durability() == Durability.ASYNC ? 0 : Math.min(asked, standbys);
+        long streaming = state.members().keySet().stream()
+                .flatMap(member -> snapshot.statusOf(member).stream())
+                .filter(status -> status.state() == NodeState.STREAMING)
+                .count();
+        add(
+                "quorate_writes_wait",
+                "1 on a primary with durability strict while too few standbys stream.",
+                snapshot.isPrimary() && state.settings().durability() == Durability.STRICT && streaming < asked);
         add(
                 "quorate_acknowledgements_missing",
                 "Standbys that each write is to be on, and is not; absent until the epoch is established.",

@@ -30,6 +30,8 @@ final class Discretion {
             "why is not known: PostgreSQL's log cannot be read",
             "the log has not caught up since the agent started: no majority of the voters is in reach",
             "is being stopped",
+            "its hook for the role \\w+ has failed",
+            "waits no longer for the pool",
             "gave back the lease of epoch \\d+ a moment ago",
             "has its replay paused: promoting it would stop the server",
             "refuses its agent: it could not be promoted",
@@ -71,7 +73,7 @@ final class Discretion {
 
     /** After these, the rule books pass on what a node has said. */
     private static final Pattern QUOTE = Pattern.compile(
-            "( failed|could not be tried|cannot take over|cannot be the first primary): |(waiting), because ");
+            "( failed|could not be tried|cannot take over|cannot be the first primary|lacks what a new node needs): |(waiting), because ");
 
     private static final Pattern DELAY = Pattern.compile("replays \\S+ late \\(recovery_min_apply_delay\\)");
 

@@ -23,7 +23,7 @@ final class EventsDocument {
 
     private static final Map<String, String> RULES = rules();
     /** The facts of the others may quote what an owner's server was configured with, or what somebody wanted to set. */
-    private static final Pattern PLAIN_FACTS = Pattern.compile("N\\d+|C0[2-46-9]|O0[1-578]");
+    private static final Pattern PLAIN_FACTS = Pattern.compile("N\\d+|C0[2-46-9]|C1[345]|O0[1-578]");
 
     private EventsDocument() {}
 

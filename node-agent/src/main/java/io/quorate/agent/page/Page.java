@@ -102,6 +102,10 @@ public final class Page implements Site, AutoCloseable {
                     MALFORMED,
                     "parameter before is '" + String.join("', '", before) + "': allowed is the number of an event"));
         }
+        // These are not shared, and must leave room for what every page asks for.
+        if (thread.getQueue().size() >= MOST_WAITING / 2) {
+            throw new RejectedExecutionException("too many ask for events");
+        }
         long number = before.isEmpty() ? Long.MAX_VALUE : Long.parseLong(before.get(0));
         return Optional.of(CompletableFuture.supplyAsync(
                 () -> json(EventsDocument.of(chronicle.look().state().decisions(), chronicle.arrivals, number)),

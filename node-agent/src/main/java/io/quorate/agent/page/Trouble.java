@@ -107,7 +107,11 @@ record Trouble(Harm harm, Optional<NodeId> node, String what, String remedy) {
         String there = node.map(name -> "on " + name).orElse("on that node");
         COMMAND.matcher(remedy).results().forEach(found -> {
             String line = Objects.requireNonNullElse(found.group(1), found.group());
-            commands.add(new Command(line, line.startsWith("clusterctl") ? "" : there));
+            String remark = line.endsWith(" N") ? "with a number for N" : "";
+            String whole = line.equals("clusterctl reinit")
+                    ? line + node.map(name -> " " + name).orElse("")
+                    : line;
+            commands.add(new Command(whole, line.startsWith("clusterctl") ? remark : there));
         });
         if (AGENT_IS_DOWN.matcher(remedy).find()) {
             commands.add(new Command("systemctl status quorate-agent", node.isEmpty() ? "on each node" : there));

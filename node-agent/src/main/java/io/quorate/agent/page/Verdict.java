@@ -34,6 +34,9 @@ record Verdict(Writes writes, String headline, String detail) {
         if (silent.isPresent()) {
             return notKnown(silent.get() + " holds the lease and does not report to " + sight.self() + ".");
         }
+        if (sight.state().doubtedAt().isPresent()) {
+            return notKnown("The lease of " + view.holder().orElseThrow() + " is doubted: the standbys miss it.");
+        }
         return obstacle(view)
                 .map(why -> new Verdict(Writes.NO, "Nobody can write", why))
                 .orElseGet(() -> new Verdict(Writes.YES, view.holder().orElseThrow() + " takes writes", ""));

@@ -23,7 +23,8 @@ function when(event, node, uptime) {
 
 // Only beside a primary that writes: else it would be taken for a word on the present trouble, of which the history knows nothing yet.
 function lastChange(now, uptime) {
-  const last = now.epochs[0];
+  // An epoch of the same primary that cost nothing does not hide the change before it.
+  const last = now.epochs.find(each => each.loss !== 'first' && (each.before !== each.primary || each.loss !== 'nothing')) || now.epochs[0];
   if (!last || now.writes !== 'yes') return false;
   if (last.loss === 'first') return element('p', 'No failover so far.');
   const change = last.before && last.before !== last.primary ? `${last.before} → ${last.primary}` : `${last.primary} again`;

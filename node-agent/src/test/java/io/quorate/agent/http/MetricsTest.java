@@ -9,6 +9,7 @@ import io.quorate.agent.observation.Remarks;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -46,7 +47,21 @@ class MetricsTest {
                         "quorate_renewal_seconds 0.004",
                         "quorate_renewal_worst_seconds 0.031",
                         "quorate_status_age_seconds 0.1",
-                        "quorate_timeline 2.0");
+                        "quorate_timeline 2.0",
+                        "quorate_writes_wait 0.0");
+    }
+
+    @Test
+    void writes_wait_under_strict_while_too_few_standbys_stream() {
+        ClusterSettings usual = ClusterSettings.DEFAULT;
+        ClusterState strict = ClusterStates.healthy()
+                .change()
+                .settings(new ClusterSettings(
+                        usual.leaseDuration(), usual.leaseMargin(), usual.renewalInterval(), Durability.STRICT, 3, 0))
+                .build();
+
+        assertThat(linesOf(NodeSnapshotBuilder.primary().state(strict), "quorate_writes"))
+                .containsExactly("quorate_writes_wait 1.0");
     }
 
     @Test

@@ -33,6 +33,7 @@ class DiscretionTest {
             PostgreSQL says: password=hunter2 is wrong             | PostgreSQL says …
             the WAL archive takes nothing: curl -u hunter2 failed  | the WAL archive takes nothing …
             put right what the nodes need: ALTER ROLE SET a = 'b'  | put right what the nodes need …
+            its hook for the role primary has failed: see its log  | its hook for the role primary has failed …
             library hunter2 is not installed here                  | says something that is not shown without a login
             a sentence that somebody adds later                    | says something that is not shown without a login
             """)
@@ -86,6 +87,7 @@ class DiscretionTest {
                         "refuses a switchover",
                         "alice",
                         "n2 replays " + SECRET + " late (recovery_min_apply_delay)"),
+                event("O05", "refuses an invitation", "alice", "n1 lacks what a new node needs: /" + SECRET),
                 event("O06", "refuses other settings", "alice", "work_mem = " + SECRET)));
 
         ObjectNode events = EventsDocument.of(log, new Arrivals(), Long.MAX_VALUE);
@@ -93,7 +95,7 @@ class DiscretionTest {
         assertThat(events.toString())
                 .doesNotContain(SECRET)
                 .contains("n1 released the lease: promoting failed …", "n2 promised");
-        assertThat(events.findValuesAsText("is_cut")).hasSize(7).containsOnly("true");
+        assertThat(events.findValuesAsText("is_cut")).hasSize(8).containsOnly("true");
     }
 
     private static ClusterState releasedForAFailure() {

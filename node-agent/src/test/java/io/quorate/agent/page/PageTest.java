@@ -115,11 +115,14 @@ class PageTest {
     void no_health_check_waits_for_the_page_and_a_crowd_is_turned_away() throws IOException {
         try (Socket waiting = send("GET /ui/now.json")) {
             Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> looks.get() == 1);
-            for (int more = 0; more < 16; more++) {
+            for (int more = 0; more < 8; more++) {
                 assertThat(page.at("/ui/events.json", Map.of()).orElseThrow()).isNotDone();
             }
 
             assertThat(ask("GET /ui/events.json")).startsWith("HTTP/1.1 503").contains("too many ask at once");
+            assertThat(page.at("/ui/hour.json", Map.of()).orElseThrow())
+                    .as("what every page asks for still has room")
+                    .isNotDone();
             assertThat(ask("GET /cluster")).startsWith("HTTP/1.1 200");
             assertThat(ask("GET /primary")).startsWith("HTTP/1.1 503").contains("\"role\"");
 

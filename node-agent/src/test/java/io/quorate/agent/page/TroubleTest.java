@@ -16,6 +16,7 @@ class TroubleTest {
             is away   | when you are done: clusterctl member set n2 --maintenance off     | clusterctl member set n2 --maintenance off
             no proof  | make one with 'clusterctl backup now'; 'clusterctl backup verify' | clusterctl backup now, clusterctl backup verify
             paused    | SELECT pg_wal_replay_resume() on it                               | SELECT pg_wal_replay_resume()
+            no clone  | mend that, then 'clusterctl reinit'                               | clusterctl reinit node-b
             is silent | check its host, its agent, and the network                        | systemctl status quorate-agent
             failed …  | the log of its agent says more                                    | clusterctl status
             is down   | the log of its agent says more                                    | journalctl -u quorate-agent -n 100
