@@ -109,8 +109,8 @@ class LeaseOutcomesTest {
 
         cluster.a().server().endBy("a crash");
 
-        cluster.settle();
-        assertThat(cluster.a().clock().deadline()).as("released").isEmpty();
+        cluster.passUntil(SOON, "released", () -> cluster.a().clock().deadline().isEmpty());
+        assertThat(renewals()).as("the release has not waited for so long").isEqualTo(before);
         cluster.passUntil(DELAY, "the renewal is applied", () -> renewals() > before);
         assertThat(cluster.a().clock().deadline()).as(cluster.toString()).isEmpty();
         assertThat(cluster.a().server().starts()).isEqualTo(1);
@@ -126,8 +126,8 @@ class LeaseOutcomesTest {
 
         Gate restart = cluster.crash(cluster.a());
 
-        cluster.settle();
-        assertThat(cluster.a().clock().deadline()).as("released").isEmpty();
+        cluster.passUntil(SOON, "released", () -> cluster.a().clock().deadline().isEmpty());
+        assertThat(pendingProposals()).as("the renewal is still on its way").isPositive();
         cluster.passUntil(SOON, "node-b serves in epoch 2", () -> cluster.isServedIn(2));
         cluster.pass(DELAY);
         assertThat(cluster.a().clock().deadline()).as(cluster.toString()).isEmpty();

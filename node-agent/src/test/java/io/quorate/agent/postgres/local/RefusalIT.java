@@ -86,7 +86,8 @@ class RefusalIT {
             dba.execute("ALTER ROLE postgres LOGIN");
             servers.await(
                     () -> {
-                        a.done(a.server().keepSlots(Set.of(b.settings().node()), LIMIT));
+                        // It opens a session, as the upkeep does every few seconds.
+                        a.done(a.server().reload(LIMIT));
                         return a.server().problems().isEmpty();
                     },
                     () -> "cured: " + a.server().problems());
