@@ -72,7 +72,7 @@ listen:
   # needs a port of its own; 8008 is the usual one.
   # Unit: host:port. Default: none, no HTTP.
   #http: 0.0.0.0:8008
-  # For scripts that ask by nc: whoever connects is told MASTER, STANDBY or OFFLINE. Nobody is asked for a password.
+  # For scripts that ask by nc: whoever connects is told "MASTER", "STANDBY" or "OFFLINE". Nobody is asked for a password.
   # Unit: host:port. Default: none, no such port.
   #role: 0.0.0.0:8009
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Which parts {@code verify --all} runs; Maven, git and what they look at are stand-ins. */
 class VerifyPartsTest {
     /** With one larger model. */
-    private static final int PARTS = 17;
+    private static final int PARTS = 18;
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
