@@ -81,7 +81,7 @@ hooks:
   # Called without a shell, as the agent's user, with: role (primary, standby or none), role before, cluster, node, epoch.
   # Unit: absolute path. Default: none, no program is called.
   #on_role_change: /etc/quorate/on-role-change
-  # After this a call is killed, with what it has started.
+  # After this a call is killed with its children, but for those that have detached themselves.
   # Unit: duration (ms, s, min, h). Default: 10s.
   timeout: 10s
 

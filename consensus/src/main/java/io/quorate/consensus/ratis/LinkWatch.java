@@ -52,7 +52,7 @@ final class LinkWatch implements AutoCloseable {
             List<RaftPeer> silent = others.stream()
                     .filter(voter -> waitsForAll && !heard.contains(voter))
                     .toList();
-            links.look(others, silent, heard);
+            links.look(others, silent, node.hasLedFor(SILENCE) ? heard : List.of());
         } catch (RuntimeException e) {
             LOG.atWarn().setCause(e).log("the connections to the other voters could not be looked after");
         }

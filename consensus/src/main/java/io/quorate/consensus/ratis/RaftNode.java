@@ -212,6 +212,12 @@ final class RaftNode implements AutoCloseable {
                 .toList();
     }
 
+    /** Ratis takes a follower for heard when a leadership begins: only after this time has each one that is heard really answered. */
+    boolean hasLedFor(Duration time) {
+        RaftProtos.RoleInfoProto role = division.getInfo().getRoleInfoProto();
+        return role.hasLeaderInfo() && role.getRoleElapsedTimeMs() > time.toMillis();
+    }
+
     /** Also those that come or leave. */
     List<RaftPeer> otherVoters() {
         return division.getRaftConf().getAllPeers().stream()

@@ -41,7 +41,7 @@ final class BenchmarkReport {
                 " | ",
                 "| " + name.figure(),
                 name.unit(),
-                rounded(median(values)),
+                rounded(Pairs.median(values)),
                 rounded(Collections.min(values)),
                 rounded(Collections.max(values)),
                 values.size() + " |\n")));
@@ -55,14 +55,9 @@ final class BenchmarkReport {
         samples.forEach((name, values) -> figures.addObject()
                 .put("figure", name.figure())
                 .put("unit", name.unit())
-                .put("median", median(values))
+                .put("median", Pairs.median(values))
                 .set("samples", JSON.valueToTree(values)));
         return all.toPrettyString() + "\n";
-    }
-
-    private static double median(List<Double> values) {
-        List<Double> sorted = values.stream().sorted().toList();
-        return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
     }
 
     private static String rounded(double value) {

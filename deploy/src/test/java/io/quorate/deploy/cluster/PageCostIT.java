@@ -48,8 +48,8 @@ class PageCostIT {
             List<Double> more = costOfPages(browser, page, ProcessHandle.of(pid).orElseThrow());
 
             assertThat(bytes).isLessThan(100_000);
-            assertThat(median(millis)).as("ms to load").isLessThan(300);
-            assertThat(median(more)).as("more percent of a processor").isLessThan(1);
+            assertThat(Pairs.median(millis)).as("ms to load").isLessThan(300);
+            assertThat(Pairs.median(more)).as("more percent of a processor").isLessThan(1);
         }
     }
 
@@ -86,9 +86,5 @@ class PageCostIT {
 
     private static List<Long> rounded(List<Double> values) {
         return values.stream().map(Math::round).toList();
-    }
-
-    private static double median(List<Double> values) {
-        return values.stream().sorted().toList().get(values.size() / 2);
     }
 }

@@ -77,7 +77,10 @@ class PageIT {
                             .map(text -> withoutFigures(text.replaceFirst("^n\\d: ", "")))
                             .toList());
         });
-        browser.awaitText("#hour figure", "not known");
+        // A bar keeps the worst of its ten seconds, and the vacancy is shorter than the time between two looks.
+        browser.await(
+                "the last hour shows the failover",
+                () -> browser.texts("#hour .key").stream().anyMatch(List.of("not known", "no")::contains));
         browser.awaitText("#list", "grants the lease");
         int grant = browser.texts("summary").stream()
                 .takeWhile(text -> !text.contains("grants the lease"))

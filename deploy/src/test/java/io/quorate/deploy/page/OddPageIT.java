@@ -114,7 +114,7 @@ class OddPageIT {
             cluster.decide(List.of(
                     follows(NODE_A, Instant.now().plus(YEAR)),
                     follows(NODE_C, Instant.now().minus(YEAR))));
-            cluster.pass(Duration.ofMinutes(3));
+            cluster.pass(Duration.ofMinutes(3).plusSeconds(5));
             browser.runFirst("const right = Date.now; Date.now = () => right() + "
                     + YEAR.multipliedBy(3).toMillis());
             browser.open(cluster.listen());

@@ -27,10 +27,10 @@ final class Follower {
     void hear(PoolReport latest, long now) {
         // Whatever else it holds is not kept: there may be a thousand followers.
         report = PoolReport.newBuilder()
-                .setName(shortened(latest.getName()))
+                .setName(printable(latest.getName()))
                 .setDrainMs(latest.getDrainMs())
                 .setAnswersSwitchover(latest.getAnswersSwitchover())
-                .setTrouble(shortened(latest.getTrouble()))
+                .setTrouble(printable(latest.getTrouble()))
                 .build();
         heardAt = now;
     }
@@ -52,7 +52,7 @@ final class Follower {
     }
 
     String name() {
-        return printable(report.getName());
+        return report.getName();
     }
 
     Duration drain() {
@@ -66,16 +66,12 @@ final class Follower {
     /** Why its clients may notice this switchover; empty when they will only wait. */
     Optional<String> trouble(long switchover) {
         return hasAnswered(switchover)
-                ? Optional.of(printable(report.getTrouble())).filter(text -> !text.isEmpty())
+                ? Optional.of(report.getTrouble()).filter(text -> !text.isEmpty())
                 : Optional.of("its transactions did not end within " + drain().toMillis() + " ms");
     }
 
     /** It goes into logs. */
     private static String printable(String text) {
         return text.substring(0, Math.min(text.length(), LONGEST_TEXT)).replaceAll("\\p{Cntrl}", " ");
-    }
-
-    private static String shortened(String text) {
-        return text.substring(0, Math.min(text.length(), LONGEST_TEXT));
     }
 }

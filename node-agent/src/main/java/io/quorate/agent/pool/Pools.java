@@ -115,14 +115,15 @@ public final class Pools {
     }
 
     private synchronized List<String> awaitAnswers(long switchover, long start) throws InterruptedException {
-        while (!isClosed
-                && isPending(switchover)
-                && own.filter(NodeStatus::takesWrites).isPresent()
-                && isAnybodyAwaited(switchover, start)) {
+        while (!isClosed && goesOn(switchover) && isAnybodyAwaited(switchover, start)) {
             wait(LOOK_MS);
         }
         if (isClosed) {
             throw new InterruptedException("the agent ends");
+        }
+        if (!goesOn(switchover)) {
+            // No pool has had its time, so none is to blame.
+            return List.of();
         }
         return followers.stream()
                 .flatMap(follower -> follower
@@ -131,6 +132,10 @@ public final class Pools {
                         .stream())
                 .distinct()
                 .toList();
+    }
+
+    private boolean goesOn(long switchover) {
+        return isPending(switchover) && own.filter(NodeStatus::takesWrites).isPresent();
     }
 
     private boolean isAnybodyAwaited(long switchover, long start) {

@@ -115,7 +115,9 @@ class PoolsTest {
     @Test
     void no_follower_makes_it_wait_for_more_than_ten_seconds() {
         CompletableFuture<Boolean> paused = pause(1);
-        follower.onNext(SELF.toBuilder().setDrainMs(Long.MAX_VALUE).build());
+        follower.onNext(
+                SELF.toBuilder().setName("slow").setDrainMs(Long.MAX_VALUE).build());
+        await().atMost(PATIENCE).until(() -> pools.names().contains("slow"));
 
         now.addAndGet(Duration.ofSeconds(10).toNanos());
 
@@ -148,6 +150,7 @@ class PoolsTest {
         state = cluster.ended(aToB(1), false, "called off").state();
 
         assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(notes).as("no pool is to blame").isEmpty();
     }
 
     @Test
@@ -157,6 +160,7 @@ class PoolsTest {
         pools.see(StatusBuilder.unknown("node-a", NodeState.STOPPED).build());
 
         assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(notes).as("no pool is to blame").isEmpty();
     }
 
     @Test

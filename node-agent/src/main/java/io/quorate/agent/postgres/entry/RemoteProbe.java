@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.entry;
 import io.quorate.agent.postgres.access.Deadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -20,11 +21,14 @@ public final class RemoteProbe {
 
     private RemoteProbe() {}
 
-    /** Any answer counts, also a refusal. A connection that is only accepted does not: the kernel does that for a process that stands still. */
+    /**
+     * Any answer counts, also a refusal. A connection that is only accepted does not: the kernel does that for a process that stands still.
+     * False says that this node does not reach the server, never that the server is down.
+     */
     public static boolean isAnswered(String host, int port, Duration limit) {
         InetSocketAddress address = new InetSocketAddress(host, port);
         Deadline deadline = Deadline.in(limit);
-        try (Socket socket = new Socket()) {
+        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(address, millis(deadline));
             socket.getOutputStream()
                     .write(ByteBuffer.allocate(LENGTH)
