@@ -230,10 +230,12 @@ find_access() {
     done
 }
 
+# Where the caller has an array `through`, that command starts it.
 run_clusterctl() {
     local access
     find_access
-    CLUSTERCTL_ACCESS=${CLUSTERCTL_ACCESS:-$access} CLUSTERCTL_ENDPOINTS=${CLUSTERCTL_ENDPOINTS:-$(endpoints)} JAVA_HOME=$java_home as_author "$dir/dist/bin/clusterctl" "$@"
+    CLUSTERCTL_ACCESS=${CLUSTERCTL_ACCESS:-$access} CLUSTERCTL_ENDPOINTS=${CLUSTERCTL_ENDPOINTS:-$(endpoints)} JAVA_HOME=$java_home \
+        as_author ${through[@]+"${through[@]}"} "$dir/dist/bin/clusterctl" "$@"
 }
 
 # host:port of every PostgreSQL, separated by commas.

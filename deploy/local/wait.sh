@@ -1,59 +1,105 @@
 # Sourced by `up`: waits until the cluster stands, and shows what is still missing.
 
-# "n1 primary running, n2 standby cloning, ...", from the JSON of clusterctl; nothing if that cannot be had.
-summary() {
-    run_clusterctl -o json status 2>/dev/null | tr -d '\n' | sed 's/{/\n{/g' |
-        sed -n 's/.*"name" *: *"\([^"]*\)".*"role" *: *"\([^"]*\)".*"state" *: *"\([^"]*\)".*/\1 \2 \3/p' | paste -sd , | sed 's/,/, /g' || true
+# One clusterctl tells the status again and again: a JVM for each look would take the processors from the agents that are waited for.
+watch_pipe='' watcher='' watched_access=''
+longest_watch=60
+
+begin_watch() {
+    local access
+    # It says its pid, and ends by itself should this script be killed.
+    # shellcheck disable=SC2016 # expanded by the inner shell
+    local through=(sh -c 'echo $$ && exec "$@"' sh timeout "$longest_watch")
+    find_access
+    watched_access=$access
+    exec {watch_pipe}< <(run_clusterctl -o json status --watch=300ms 2>/dev/null </dev/null 9>&-)
+    read -r -u "$watch_pipe" watcher || watcher=''
 }
 
-# One primary, and a streaming standby on every other node but the witness, who speaks.
+end_watch() {
+    [[ $watch_pipe ]] || return 0
+    [[ -z $watcher ]] || kill -TERM "$watcher" 2>/dev/null || true
+    exec {watch_pipe}<&-
+    watch_pipe=''
+}
+
+# Sets `status` to the next document of clusterctl, on one line; to nothing if none has begun within a second.
+next_status() {
+    local access line code=0 patience=1
+    find_access
+    # The first agent that runs makes the access file.
+    [[ $access == "$watched_access" ]] || end_watch
+    [[ $watch_pipe ]] || begin_watch
+    status=''
+    while ((code == 0)); do
+        IFS= read -r -t "$patience" -u "$watch_pipe" line || code=$?
+        status+=$line patience=5
+        [[ $line != '}' ]] || return 0
+    done
+    status=''
+    # Above 128 the time was over; otherwise clusterctl has ended.
+    if ((code <= 128)); then
+        watcher=''
+        end_watch
+        sleep 0.3
+    fi
+}
+
+# Prints "n1 primary running, n2 standby cloning, ...", by `status`.
+summary() {
+    local rest=$status text='' member='"name": "([^"]*)",[^{]*"role": "([^"]*)",[^{]*"state": "([^"]*)"(.*)'
+    while [[ $rest =~ $member ]]; do
+        text+="${text:+, }${BASH_REMATCH[1]} ${BASH_REMATCH[2]} ${BASH_REMATCH[3]}"
+        rest=${BASH_REMATCH[4]}
+    done
+    printf '%s\n' "$text"
+}
+
+# SUMMARY STANDBYS: one primary, and a streaming standby on every other node but the witness, who speaks.
 stands() {
-    local text=$1
-    [[ $(grep -o 'primary running' <<<"$text" | wc -l) -eq 1 ]] &&
-        [[ $(grep -o 'standby streaming' <<<"$text" | wc -l) -eq $(standby_count) ]] &&
-        [[ -z $witness || $text == *"$witness witness running"* ]]
+    local primaries=${1//primary running/%} standbys=${1//standby streaming/%}
+    primaries=${primaries//[^%]/} standbys=${standbys//[^%]/}
+    ((${#primaries} == 1 && ${#standbys} == $2)) && [[ -z $witness || $1 == *"$witness witness running"* ]]
 }
 
 standby_count() { echo $(($(data_nodes | wc -l) - 1)); }
 
 # SECONDS
 wait_until_it_stands() {
-    local deadline=$((SECONDS + $1)) shown='' now
-    say "waiting for one primary and $(standby_count) streaming standbys${witness:+, with $witness as the witness} (at most $1 s)"
+    local deadline=$((SECONDS + $1)) shown='' now status standbys
+    standbys=$(standby_count)
+    say "waiting for one primary and $standbys streaming standbys${witness:+, with $witness as the witness} (at most $1 s)"
     while ((SECONDS < deadline)); do
+        next_status
         now=$(summary)
-        if [[ $now != "$shown" ]]; then
-            say "${now:-no agent answers yet}"
+        if [[ $now && $now != "$shown" ]]; then
+            say "$now"
             shown=$now
         fi
-        if stands "$now"; then
-            wait_for_a_successor
+        if stands "$now" "$standbys"; then
+            ((standbys == 0)) || wait_for_a_successor
+            end_watch
             return
         fi
         check_supervisors
-        sleep 0.3
     done
+    end_watch
     show_what_happened
     die "the cluster does not stand after $1 s; it goes on trying: deploy/local/clusterctl status, or run up again"
 }
 
 # A standby that has just come counts about a second later, and before that none could take over. Nothing is wrong where none ever counts.
 wait_for_a_successor() {
-    local deadline=$((SECONDS + 5))
-    while (($(standby_count) > 0 && SECONDS < deadline)) && ! has_successor; do
-        sleep 0.3
+    local deadline=$((SECONDS + 5)) counts='"acknowledgements": [1-9]|"durability": "async"'
+    while ((SECONDS < deadline)) && [[ ! $status =~ $counts ]]; do
+        next_status
     done
-}
-
-# Writes wait for a standby, or are not meant to.
-has_successor() {
-    run_clusterctl -o json status 2>/dev/null | grep -E '"acknowledgements" *: *[1-9]|"durability" *: *"async"' >/dev/null
 }
 
 check_supervisors() {
     local node
     for node in $(node_names); do
         if has_given_up "$node"; then
+            end_watch
             show_log_end "$node"
             die "the agent of $node has given up: see the end of its log above, put it right, and run up again"
         fi
