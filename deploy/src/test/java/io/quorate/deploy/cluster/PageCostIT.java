@@ -18,10 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class PageCostIT {
     private static final int PAGES = 10;
-    private static final int PAIRS = 3;
+    private static final int PAIRS = 5;
     private static final int LOADS = 9;
     private static final Duration WARM_UP = Duration.ofSeconds(40);
-    private static final Duration TURN = Duration.ofSeconds(25);
+    private static final Duration TURN = Duration.ofSeconds(20);
     private static final String QUESTIONS = "return performance.getEntriesByType('resource').length";
 
     @TempDir
@@ -45,7 +45,11 @@ class PageCostIT {
 
             long pid = Long.parseLong(
                     Files.readString(cluster.node(primary).resolve("agent.pid")).strip());
-            List<Double> more = costOfPages(browser, page, ProcessHandle.of(pid).orElseThrow());
+            List<Double> more = costOfPages(
+                    browser,
+                    page,
+                    PageIT.page(cluster, cluster.dataNamesBut(primary).get(0)),
+                    ProcessHandle.of(pid).orElseThrow());
 
             assertThat(bytes).isLessThan(100_000);
             assertThat(Pairs.median(millis)).as("ms to load").isLessThan(300);
@@ -53,27 +57,35 @@ class PageCostIT {
         }
     }
 
-    /** With and without take turns. */
-    private static List<Double> costOfPages(Browser browser, String page, ProcessHandle agent) {
+    /**
+     * With and without take turns, and so does which of them comes first: a young agent needs less from minute to minute. Without, the pages are
+     * those of another node, because a browser that shares the processors makes the same work of every program take longer.
+     */
+    private static List<Double> costOfPages(Browser browser, String page, String otherPage, ProcessHandle agent) {
         for (int window = 1; window < PAGES; window++) {
             browser.openWindow();
         }
+        percentWhileOpen(browser, page, agent, WARM_UP);
         List<Double> more = new ArrayList<>();
         for (int pair = 0; pair < PAIRS; pair++) {
-            browser.inEachWindow("location.href = '" + page + "'");
-            if (pair == 0) {
-                percent(agent, WARM_UP);
-            }
-            double with = percent(agent, TURN);
-            assertThat(browser.inEachWindow(QUESTIONS))
-                    .hasSize(PAGES)
-                    .allMatch(questions -> questions.asInt() > TURN.toSeconds() * 0.4, "has gone on asking");
-            browser.inEachWindow("location.href = 'about:blank'");
-            double without = percent(agent, TURN);
+            boolean isWithFirst = pair % 2 == 0;
+            double first = percentWhileOpen(browser, isWithFirst ? page : otherPage, agent, TURN);
+            double second = percentWhileOpen(browser, isWithFirst ? otherPage : page, agent, TURN);
+            double with = isWithFirst ? first : second;
+            double without = isWithFirst ? second : first;
             System.out.printf("the agent: %.2f %% of a processor with ten pages, %.2f %% without%n", with, without);
             more.add(with - without);
         }
         return more;
+    }
+
+    private static double percentWhileOpen(Browser browser, String page, ProcessHandle agent, Duration time) {
+        browser.inEachWindow("location.href = '" + page + "'");
+        double percent = percent(agent, time);
+        assertThat(browser.inEachWindow(QUESTIONS))
+                .hasSize(PAGES)
+                .allMatch(questions -> questions.asInt() > time.toSeconds() * 0.4, "has gone on asking");
+        return percent;
     }
 
     private static double percent(ProcessHandle agent, Duration time) {

@@ -6,11 +6,10 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
 import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -23,11 +22,17 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     private static final int MOST = 100;
     private static final Duration LONGEST = Duration.ofSeconds(5);
 
-    private final Consumer<ChannelPipeline> protocol;
+    private final Protocol protocol;
     private final Runnable onChange;
     private final int most;
     private final Duration longest;
-    private final Set<Channel> open = new LinkedHashSet<>();
+    /** Each with the timer that ends it. */
+    private final Map<Channel, Future<?>> open = new LinkedHashMap<>();
+
+    private interface Protocol {
+        /** @param renew makes this connection the youngest again */
+        void speak(ChannelPipeline pipeline, Runnable renew);
+    }
 
     Connections(Answers answers) {
         this(answers, MOST, LONGEST);
@@ -35,17 +40,17 @@ final class Connections extends ChannelInitializer<SocketChannel> {
 
     /**
      * @param most at a time
-     * @param longest that one may last, from the first packet to the last
+     * @param longest that one may last, from the first packet, or the last answer to a page
      */
     Connections(Answers answers, int most, Duration longest) {
         this(answers, new HeldChecks(answers), most, longest);
     }
 
     private Connections(Answers answers, HeldChecks checks, int most, Duration longest) {
-        this(pipeline -> speakHttp(pipeline, answers, checks), checks::changed, most, longest);
+        this((pipeline, renew) -> speakHttp(pipeline, answers, checks, renew), checks::changed, most, longest);
     }
 
-    private Connections(Consumer<ChannelPipeline> protocol, Runnable onChange, int most, Duration longest) {
+    private Connections(Protocol protocol, Runnable onChange, int most, Duration longest) {
         this.protocol = protocol;
         this.onChange = onChange;
         this.most = most;
@@ -54,7 +59,7 @@ final class Connections extends ChannelInitializer<SocketChannel> {
 
     /** Of those who are told the role, and ask nothing. */
     static Connections forRole(Supplier<NodeSnapshot> snapshots) {
-        return new Connections(pipeline -> pipeline.addLast(new RoleWord(snapshots)), () -> {}, MOST, LONGEST);
+        return new Connections((pipeline, renew) -> pipeline.addLast(new RoleWord(snapshots)), () -> {}, MOST, LONGEST);
     }
 
     void changed() {
@@ -64,21 +69,31 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     @Override
     protected void initChannel(SocketChannel channel) {
         if (open.size() >= most) {
-            end(open.iterator().next());
+            end(open.keySet().iterator().next());
         }
-        open.add(channel);
-        Future<?> timeout = channel.eventLoop().schedule(() -> end(channel), longest.toMillis(), TimeUnit.MILLISECONDS);
-        channel.closeFuture().addListener(closed -> {
-            open.remove(channel);
-            timeout.cancel(false);
+        remember(channel);
+        channel.closeFuture().addListener(closed -> forget(channel));
+        protocol.speak(channel.pipeline(), () -> {
+            forget(channel);
+            remember(channel);
         });
-        protocol.accept(channel.pipeline());
     }
 
-    private static void speakHttp(ChannelPipeline pipeline, Answers answers, HeldChecks checks) {
+    private void remember(Channel channel) {
+        open.put(channel, channel.eventLoop().schedule(() -> end(channel), longest.toMillis(), TimeUnit.MILLISECONDS));
+    }
+
+    private void forget(Channel channel) {
+        Future<?> timer = open.remove(channel);
+        if (timer != null) {
+            timer.cancel(false);
+        }
+    }
+
+    private static void speakHttp(ChannelPipeline pipeline, Answers answers, HeldChecks checks, Runnable renew) {
         pipeline.addLast(new AgentCheck(checks, LONGEST_LINE))
                 .addLast(new HttpServerCodec(LONGEST_LINE, LONGEST_HEADERS, LONGEST_HEADERS))
-                .addLast(new SiteRequest(answers.site()))
+                .addLast(new SiteRequest(answers.site(), renew))
                 .addLast(new OneRequest(answers));
     }
 

@@ -22,36 +22,65 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes the first request of a connection if it is for the {@link Site}, and answers when the sheet is written. All else goes to {@link OneRequest}. */
+/**
+ * Takes a request if it is for the {@link Site}, and answers when the sheet is written. All else goes to {@link OneRequest}. A browser that says
+ * {@code keep-alive} may ask again when it has its answer: a new connection would be most of what its question costs.
+ */
 final class SiteRequest extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(SiteRequest.class);
 
     private final Site site;
+    private final Runnable onKept;
     private boolean isTaken;
+    private boolean isKept;
 
-    SiteRequest(Site site) {
+    /** @param onKept the connection's time begins anew */
+    SiteRequest(Site site, Runnable onKept) {
         this.site = site;
+        this.onKept = onKept;
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // A client that does not take its answer is its own trouble.
     public void channelRead(ChannelHandlerContext context, Object message) {
-        if (!isTaken) {
-            Optional<CompletableFuture<Site.Sheet>> sheet =
-                    message instanceof HttpRequest request ? sheet(request) : Optional.empty();
-            if (sheet.isEmpty()) {
+        if (message instanceof HttpRequest request) {
+            if (isTaken) {
+                // Whoever sends a thousand at once makes no thousand answers.
+                isKept = false;
+            } else if (!take(context, request)) {
                 context.pipeline().remove(this);
                 context.fireChannelRead(message);
                 return;
             }
-            isTaken = true;
-            SocketChannel channel = (SocketChannel) context.channel();
-            sheet.get()
-                    .exceptionally(SiteRequest::defect)
-                    .thenAccept(written ->
-                            context.writeAndFlush(response(written)).addListener(sent -> channel.shutdownOutput()));
         }
         ReferenceCountUtil.release(message);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // A client that does not take its answer is its own trouble.
+    private boolean take(ChannelHandlerContext context, HttpRequest request) {
+        Optional<CompletableFuture<Site.Sheet>> sheet = sheet(request);
+        if (sheet.isEmpty()) {
+            return false;
+        }
+        isTaken = true;
+        isKept = request.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE, true);
+        // As a task of its own: by then all has been read that came with the request.
+        sheet.get()
+                .exceptionally(SiteRequest::defect)
+                .thenAcceptAsync(
+                        written -> context.writeAndFlush(response(written, isKept))
+                                .addListener(sent -> answered((SocketChannel) context.channel())),
+                        context.executor());
+        return true;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored")
+    private void answered(SocketChannel channel) {
+        if (isKept && channel.isActive()) {
+            isTaken = false;
+            onKept.run();
+        } else {
+            channel.shutdownOutput();
+        }
     }
 
     /** What is malformed is left to whoever explains that. The codec leaves the text out of an answer to HEAD. */
@@ -79,7 +108,7 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
         return new Site.Sheet(answer.code(), Map.of("content-type", answer.type()), answer.text());
     }
 
-    private static FullHttpResponse response(Site.Sheet sheet) {
+    private static FullHttpResponse response(Site.Sheet sheet, boolean isKept) {
         FullHttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
                 HttpResponseStatus.valueOf(sheet.code()),
@@ -87,7 +116,7 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
         sheet.headers().forEach(response.headers()::set);
         response.headers()
                 .set("x-content-type-options", "nosniff")
-                .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE)
+                .set(HttpHeaderNames.CONNECTION, isKept ? HttpHeaderValues.KEEP_ALIVE : HttpHeaderValues.CLOSE)
                 .set(HttpHeaderNames.CACHE_CONTROL, HttpHeaderValues.NO_STORE)
                 .set(HttpHeaderNames.CONTENT_LENGTH, response.content().readableBytes());
         return response;

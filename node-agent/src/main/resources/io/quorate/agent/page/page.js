@@ -1,7 +1,8 @@
 // Asks the agent and keeps the page up to date. All ages count from the agent's uptime, so no wall clock has a part in them.
 
-// Each question is a connection, which is most of what a page costs the agent.
 const ASK_MS = 2000;
+// A question that is so much early counts as the one that was due.
+const EARLY_MS = 500;
 const HOUR_MS = 10000;
 const TICK_MS = 200;
 const STALE_MS = 5000;
@@ -10,7 +11,7 @@ const FIRST_EVENTS = 10;
 let now;                 // the last document about the present
 let heard = moment();    // when it was asked for
 let lead = 0;            // how old it was by then: pages share a document
-let hourAt = -Infinity;  // the agent's uptime when the last hour was fetched
+let hourStep = -1;       // of the agent's uptime, in which the last hour was fetched
 let failure = '';
 
 function moment() {
@@ -42,7 +43,7 @@ async function refresh() {
     // Another agent, perhaps of another release, whose documents this page does not know.
     if (now && latest.version !== now.version) location.reload();
     byId('list').replaceChildren();
-    hourAt = -Infinity;
+    hourStep = -1;
   }
   [now, heard] = [latest, asked];
   lead = Number(headers.get('quorate-uptime-ms') ?? now.uptime_ms) - now.uptime_ms;
@@ -51,9 +52,10 @@ async function refresh() {
 }
 
 async function refreshHour() {
-  if (uptime() - hourAt < HOUR_MS) return;
+  const step = Math.floor((uptime() + EARLY_MS) / HOUR_MS);
+  if (step === hourStep) return;
   const [hour] = await ask('hour.json');
-  hourAt = uptime();
+  hourStep = step;
   show(byId('hour'), lastHour(hour, now));
 }
 
@@ -118,10 +120,13 @@ function tell(error) {
   failure = error.message;
 }
 
+// All pages ask in the same moment, by the agent's clock: it wakes up once for them, and writes one document.
+const untilNext = () => now ? ASK_MS + EARLY_MS - (uptime() + EARLY_MS) % ASK_MS : ASK_MS;
+
 // A page that nobody sees asks nothing.
 async function goOn() {
   if (!document.hidden) await refresh().then(() => failure = '', tell);
-  setTimeout(goOn, ASK_MS);
+  setTimeout(goOn, untilNext());
 }
 
 document.addEventListener('click', click => {

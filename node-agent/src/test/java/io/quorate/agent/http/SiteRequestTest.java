@@ -1,0 +1,110 @@
+package io.quorate.agent.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.api.ListenException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A browser keeps its connection, and gets no more of the server by that than anybody else. */
+class SiteRequestTest {
+    private static final int MOST = 2;
+    private static final String OF_A_BROWSER = "GET /ui HTTP/1.1\r\nHost: a\r\nConnection: keep-alive\r\n\r\n";
+    private static final String SHEET = "the sheet.";
+
+    private HttpServer server;
+
+    @BeforeEach
+    void start() throws ListenException {
+        Site site = (path, parameters) ->
+                Optional.of(CompletableFuture.completedFuture(new Site.Sheet(200, Map.of(), SHEET)));
+        Answers answers = new Answers(NodeSnapshotBuilder.primary()::build, site);
+        server = HttpServer.start(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                "listen.http",
+                new Connections(answers, MOST, Duration.ofMinutes(1)));
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    @Test
+    void a_browser_asks_again_on_its_connection_until_it_asks_for_something_else() throws IOException {
+        try (Socket browser = connect()) {
+            for (int question = 0; question < 3; question++) {
+                assertThat(askForSheet(browser)).startsWith("HTTP/1.1 200 ").contains("connection: keep-alive");
+            }
+
+            assertThat(askToTheEnd(browser, OF_A_BROWSER.replace("/ui", "/primary")))
+                    .contains("connection: close", "\"state\":\"running\"");
+        }
+    }
+
+    @Test
+    void who_does_not_ask_to_stay_is_answered_once() throws IOException {
+        try (Socket script = connect()) {
+            assertThat(askToTheEnd(script, "GET /ui HTTP/1.1\r\nHost: a\r\n\r\n"))
+                    .contains("connection: close")
+                    .endsWith(SHEET);
+        }
+    }
+
+    @Test
+    void of_many_requests_at_once_the_first_is_answered() throws IOException {
+        try (Socket greedy = connect()) {
+            assertThat(askToTheEnd(greedy, OF_A_BROWSER.repeat(20))).containsOnlyOnce(SHEET);
+        }
+    }
+
+    @Test
+    void of_too_many_the_one_goes_that_has_not_asked_for_longest() throws IOException {
+        try (Socket busy = connect();
+                Socket idle = connect()) {
+            askForSheet(idle);
+            askForSheet(busy);
+
+            try (Socket check = connect()) {
+                assertThat(askToTheEnd(check, "HEAD / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200 ");
+            }
+
+            assertThat(idle.getInputStream().read()).isEqualTo(-1);
+            assertThat(askForSheet(busy)).startsWith("HTTP/1.1 200 ");
+        }
+    }
+
+    private Socket connect() throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+        socket.setSoTimeout(20_000);
+        return socket;
+    }
+
+    private static String askForSheet(Socket socket) throws IOException {
+        socket.getOutputStream().write(OF_A_BROWSER.getBytes(StandardCharsets.UTF_8));
+        InputStream answer = socket.getInputStream();
+        StringBuilder text = new StringBuilder();
+        while (!text.toString().endsWith(SHEET)) {
+            int next = answer.read();
+            assertThat(next).as("the connection has ended after: %s", text).isNotNegative();
+            text.append((char) next);
+        }
+        return text.toString();
+    }
+
+    private static String askToTheEnd(Socket socket, String request) throws IOException {
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+        return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+}
