@@ -98,6 +98,15 @@ final class ClusterProblems {
         }
         Lease lease = state.lease().get();
         NodeId holder = lease.holder();
+        if (vantage.leader().isEmpty()) {
+            // Here no lease ends and no promotion comes, however long one waits.
+            return when(
+                    Harm.NO_PRIMARY,
+                    true,
+                    "no known primary: the last that " + vantage.node() + " has heard is that " + holder
+                            + " holds the lease of epoch " + lease.epoch(),
+                    "ask the other nodes: a majority of them may have gone on without " + vantage.node());
+        }
         if (!view.isReachable(holder)) {
             return when(
                     Harm.NO_PRIMARY,

@@ -140,6 +140,18 @@ final class ProblemFinderTest {
     }
 
     @Test
+    void a_node_that_knows_no_coordinator_has_nobody_wait_for_a_promotion_or_the_end_of_a_lease() {
+        AnswerSource vantage = new AnswerSource(B, Optional.empty(), 3, false, false, Optional.empty());
+
+        for (TestCluster cluster : List.of(healthy().silent(A), healthy().lease(B, 8))) {
+            assertThat(ProblemFinder.find(cluster.view(), vantage))
+                    .filteredOn(finding -> finding.harm() == Harm.NO_PRIMARY)
+                    .noneMatch(finding -> finding.remedy().startsWith("wait"))
+                    .anyMatch(finding -> finding.what().startsWith("no known primary: the last that node-b has heard"));
+        }
+    }
+
+    @Test
     void a_release_that_waits_for_an_agent_names_it() {
         assertThat(remedyForRelease(healthy())).startsWith("wait until PostgreSQL on node-a has stopped");
         assertThat(remedyForRelease(healthy().silent(A))).startsWith("start the agent on node-a");
