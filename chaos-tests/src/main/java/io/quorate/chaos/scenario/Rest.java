@@ -23,11 +23,19 @@ final class Rest {
     List<NodeReport> reports() {
         long end = System.nanoTime() + REPLAY.toNanos();
         List<NodeReport> reports = question.reports();
-        while (!areAlike(reports) && System.nanoTime() - end < 0) {
+        while (!haveSettled(reports) && System.nanoTime() - end < 0) {
             LockSupport.parkNanos(PAUSE.toNanos());
             reports = question.reports();
         }
         return reports;
+    }
+
+    /** A standby connects anew whenever the primary changes whom its commits wait for, which it does some seconds after one has come back. */
+    static boolean haveSettled(List<NodeReport> reports) {
+        return areAlike(reports)
+                && reports.stream()
+                        .filter(report -> report.role() == NodeReport.Role.STANDBY)
+                        .allMatch(standby -> standby.upstream().isPresent());
     }
 
     private static boolean areAlike(List<NodeReport> reports) {
