@@ -160,13 +160,26 @@ class PackagesIT {
         assertThat(removed("", "")).as("no systemd").isEqualTo(new CommandRun(0, ""));
     }
 
+    @Test
+    void a_follower_of_pgbouncer_that_runs_keeps_its_package() throws IOException {
+        CommandRun refused = removed(client.control(), "active", "20");
+
+        assertThat(refused.exitCode()).isEqualTo(1);
+        assertThat(refused.output()).contains("systemctl disable --now quorate-pgbouncer");
+        assertThat(removed(client.control(), "inactive", "0")).isEqualTo(new CommandRun(0, ""));
+    }
+
     private CommandRun removed(String state, String processes) throws IOException {
+        return removed(agent.control(), state, processes);
+    }
+
+    private CommandRun removed(Path control, String state, String processes) throws IOException {
         program("systemctl", "[ $1 = show ] && echo '" + processes + "' || { echo '" + state + "'; exit 3; }");
         // Files of this machine are not to be touched here.
         program("rm", "");
         return CommandRun.of(
                 Map.of("PATH", folder.resolve("programs") + ":/usr/bin:/bin"),
-                List.of(agent.control().resolve("prerm").toString(), "remove"));
+                List.of(control.resolve("prerm").toString(), "remove"));
     }
 
     private void program(String name, String script) throws IOException {
