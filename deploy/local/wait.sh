@@ -8,10 +8,14 @@ begin_watch() {
     local access
     # It says its pid, and ends by itself should this script be killed.
     # shellcheck disable=SC2016 # expanded by the inner shell
-    local through=(sh -c 'echo $$ && exec "$@"' sh timeout "$longest_watch")
+    local through=(sh -c 'echo $$ && exec "$@"' sh timeout --foreground "$longest_watch")
     find_access
     watched_access=$access
-    exec {watch_pipe}< <(run_clusterctl -o json status --watch=300ms 2>/dev/null </dev/null 9>&-)
+    exec {watch_pipe}< <(
+        # For good: for one command alone the shell would keep a copy of the lock.
+        exec 9>&- 2>/dev/null </dev/null
+        run_clusterctl -o json status --watch=300ms
+    )
     read -r -u "$watch_pipe" watcher || watcher=''
 }
 
