@@ -15,7 +15,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread {@code log-links}: does what {@link StalledLinks} says, with real sockets. While everybody answers it sends nothing. */
+/** The thread {@code log-links}: does what {@link StalledLinks} says, with real sockets. While a leader stays and everybody answers it sends nothing. */
 final class LinkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LinkWatch.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
@@ -52,6 +52,7 @@ final class LinkWatch implements AutoCloseable {
             List<RaftPeer> silent = others.stream()
                     .filter(voter -> waitsForAll && !heard.contains(voter))
                     .toList();
+            links.inTerm(node.leadership().term());
             links.look(others, silent, node.hasLedFor(SILENCE) ? heard : List.of());
         } catch (RuntimeException e) {
             LOG.atWarn().setCause(e).log("the connections to the other voters could not be looked after");

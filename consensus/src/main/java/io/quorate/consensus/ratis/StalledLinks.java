@@ -3,6 +3,7 @@ package io.quorate.consensus.ratis;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -19,6 +20,8 @@ final class StalledLinks<P> {
     private final Function<P, Knock> knock;
     private final Consumer<P> connectAnew;
     private final Set<P> lost = new HashSet<>();
+    private OptionalLong term = OptionalLong.empty();
+    private boolean hasTermChanged;
 
     /** What has come of an attempt to connect. */
     enum Knock {
@@ -36,6 +39,16 @@ final class StalledLinks<P> {
     }
 
     /**
+     * A follower waits for nobody but its leader. But in an election it may have asked everybody, so each is knocked at once in the next look.
+     *
+     * @param now the term that this node is in
+     */
+    void inTerm(long now) {
+        hasTermChanged |= term.isPresent() && term.getAsLong() != now;
+        term = OptionalLong.of(now);
+    }
+
+    /**
      * @param voters all others
      * @param silent those of them whose answer this node waits for
      * @param heard those whose connections are known to work
@@ -45,7 +58,8 @@ final class StalledLinks<P> {
         lost.removeAll(heard);
         // Also those that this node has nothing to say to now: it will when it stands for election.
         Set<P> due = new LinkedHashSet<>(lost);
-        due.addAll(silent);
+        due.addAll(hasTermChanged ? voters : silent);
+        hasTermChanged = false;
         for (P voter : due) {
             Knock answer = knock.apply(voter);
             if (answer == Knock.LOST) {

@@ -57,6 +57,25 @@ class StalledLinksTest {
     }
 
     @Test
+    void a_follower_that_has_found_a_leader_at_once_renews_those_to_voters_who_were_out_of_reach_then() {
+        links.inTerm(3);
+        links.look(VOTERS, NOBODY, NOBODY);
+        assertThat(knocked).isEmpty();
+
+        answer = Knock.LOST;
+        links.inTerm(4);
+        links.look(VOTERS, NOBODY, NOBODY);
+        answer = Knock.ACCEPTED;
+        for (int look = 0; look < 3; look++) {
+            links.inTerm(4);
+            links.look(VOTERS, NOBODY, NOBODY);
+        }
+
+        assertThat(knocked).containsExactlyInAnyOrder("b", "c", "b", "c");
+        assertThat(renewed).containsExactlyInAnyOrder("b", "c");
+    }
+
+    @Test
     void a_voter_that_is_heard_again_or_has_left_is_forgotten() {
         silent(Knock.LOST);
         links.look(VOTERS, NOBODY, B);
