@@ -93,7 +93,13 @@ public final class ReceiverCut {
                 break;
             }
             if (isResting && isSettled(look) && look.replayLsn().isPresent()) {
-                return Optional.of(position());
+                WalPosition end = position();
+                // What was received on a timeline that the replay has yet to enter is no part of that position.
+                if (look.receivedLsn()
+                        .filter(received -> received.isAfter(end.lsn()))
+                        .isEmpty()) {
+                    return Optional.of(end);
+                }
             }
             Thread.sleep(QUICK_POLL.toMillis());
         }
