@@ -7,7 +7,9 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -28,6 +30,9 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     private final Duration longest;
     /** Each with the timer that ends it. */
     private final Map<Channel, Future<?>> open = new LinkedHashMap<>();
+
+    /** Those of pages, which go before any other: a browser connects anew by itself, a health check has failed. */
+    private final Set<Channel> kept = new LinkedHashSet<>();
 
     private interface Protocol {
         /** @param renew makes this connection the youngest again */
@@ -69,13 +74,14 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     @Override
     protected void initChannel(SocketChannel channel) {
         if (open.size() >= most) {
-            end(open.keySet().iterator().next());
+            end((kept.isEmpty() ? open.keySet() : kept).iterator().next());
         }
         remember(channel);
         channel.closeFuture().addListener(closed -> forget(channel));
         protocol.speak(channel.pipeline(), () -> {
             forget(channel);
             remember(channel);
+            kept.add(channel);
         });
     }
 
@@ -84,6 +90,7 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     }
 
     private void forget(Channel channel) {
+        kept.remove(channel);
         Future<?> timer = open.remove(channel);
         if (timer != null) {
             timer.cancel(false);

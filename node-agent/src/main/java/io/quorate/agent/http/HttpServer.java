@@ -22,6 +22,10 @@ import java.util.function.Supplier;
  */
 public final class HttpServer implements AutoCloseable {
     private static final int READ_BYTES = 2048;
+
+    /** All that the kernel keeps for a client that asks and does not read. */
+    private static final int UNREAD_BYTES = 64 << 10;
+
     private static final Duration LONGEST_END = Duration.ofSeconds(2);
 
     private final NioEventLoopGroup thread;
@@ -61,6 +65,7 @@ public final class HttpServer implements AutoCloseable {
                 .childHandler(connections)
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.RCVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
+                .childOption(ChannelOption.SO_SNDBUF, UNREAD_BYTES)
                 .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {

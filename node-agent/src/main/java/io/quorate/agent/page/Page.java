@@ -102,14 +102,19 @@ public final class Page implements Site, AutoCloseable {
                     MALFORMED,
                     "parameter before is '" + String.join("', '", before) + "': allowed is the number of an event"));
         }
+        if (before.isEmpty()) {
+            return Optional.of(share(PATH + "/events.json", SHARED_MS, () -> eventsBefore(Long.MAX_VALUE)));
+        }
         // These are not shared, and must leave room for what every page asks for.
         if (thread.getQueue().size() >= MOST_WAITING / 2) {
             throw new RejectedExecutionException("too many ask for events");
         }
-        long number = before.isEmpty() ? Long.MAX_VALUE : Long.parseLong(before.get(0));
-        return Optional.of(CompletableFuture.supplyAsync(
-                () -> json(EventsDocument.of(chronicle.look().state().decisions(), chronicle.arrivals, number)),
-                thread));
+        long number = Long.parseLong(before.get(0));
+        return Optional.of(CompletableFuture.supplyAsync(() -> eventsBefore(number), thread));
+    }
+
+    private Sheet eventsBefore(long number) {
+        return json(EventsDocument.of(chronicle.look().state().decisions(), chronicle.arrivals, number));
     }
 
     private synchronized CompletableFuture<Sheet> share(String path, long millis, Supplier<Sheet> writer) {

@@ -121,7 +121,7 @@ function tell(error) {
 }
 
 // All pages ask in the same moment, by the agent's clock: it wakes up once for them, and writes one document.
-const untilNext = () => now ? ASK_MS + EARLY_MS - (uptime() + EARLY_MS) % ASK_MS : ASK_MS;
+const untilNext = () => (now && ASK_MS + EARLY_MS - (uptime() + EARLY_MS) % ASK_MS) || ASK_MS;
 
 // A page that nobody sees asks nothing.
 async function goOn() {

@@ -85,6 +85,21 @@ class SiteRequestTest {
         }
     }
 
+    @Test
+    void of_too_many_a_browser_goes_before_an_elder_health_check() throws IOException {
+        try (Socket slowCheck = connect();
+                Socket browser = connect()) {
+            askForSheet(browser);
+
+            try (Socket check = connect()) {
+                assertThat(askToTheEnd(check, "/primary\n")).isEqualTo("up ready\n");
+            }
+
+            assertThat(askToTheEnd(slowCheck, "/primary\n")).isEqualTo("up ready\n");
+            assertThat(browser.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
     private Socket connect() throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
         socket.setSoTimeout(20_000);

@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -116,13 +117,20 @@ class PageTest {
         try (Socket waiting = send("GET /ui/now.json")) {
             Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> looks.get() == 1);
             for (int more = 0; more < 8; more++) {
-                assertThat(page.at("/ui/events.json", Map.of()).orElseThrow()).isNotDone();
+                assertThat(page.at("/ui/events.json", Map.of("before", List.of("7")))
+                                .orElseThrow())
+                        .isNotDone();
             }
 
-            assertThat(ask("GET /ui/events.json")).startsWith("HTTP/1.1 503").contains("too many ask at once");
+            assertThat(ask("GET /ui/events.json?before=7"))
+                    .startsWith("HTTP/1.1 503")
+                    .contains("too many ask at once");
             assertThat(page.at("/ui/hour.json", Map.of()).orElseThrow())
                     .as("what every page asks for still has room")
                     .isNotDone();
+            for (int pages = 0; pages < 20; pages++) {
+                assertThat(page.at("/ui/events.json", Map.of()).orElseThrow()).isNotDone();
+            }
             assertThat(ask("GET /cluster")).startsWith("HTTP/1.1 200");
             assertThat(ask("GET /primary")).startsWith("HTTP/1.1 503").contains("\"role\"");
 
