@@ -115,6 +115,8 @@ final class SimPostgres {
         List<Commit> lost = List.copyOf(waiting);
         waiting.clear();
         lost.forEach(commit -> abandoned = Optional.of(commit.record()));
+        // One that it did not wait for may have confirmed it before.
+        forgetConfirmed();
         lost.forEach(commit -> commit.end().accept(false));
     }
 
@@ -328,9 +330,13 @@ final class SimPostgres {
 
     /** A standby has told how far it is. */
     void hears() {
+        forgetConfirmed();
+        acknowledge();
+    }
+
+    private void forgetConfirmed() {
         abandoned = abandoned.filter(write ->
                 streams.values().stream().noneMatch(standby -> standby.flushed().orElse(0) >= write.length()));
-        acknowledge();
     }
 
     Optional<Wal> abandoned() {
