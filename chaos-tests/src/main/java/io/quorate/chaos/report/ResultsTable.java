@@ -67,7 +67,7 @@ public final class ResultsTable {
     private static String line(JsonNode fault) {
         return fault.path("name").asText() + " | " + seconds(fault.path("gapMs")) + " | "
                 + seconds(fault.path("afterHealMs")) + " | "
-                + fault.path("evidence").asText("none") + " |\n";
+                + fault.path("evidence").asText("none").strip().replace('\n', ' ') + " |\n";
     }
 
     private static String seconds(JsonNode millis) {
