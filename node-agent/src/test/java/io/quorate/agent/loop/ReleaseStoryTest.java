@@ -104,8 +104,11 @@ class ReleaseStoryTest {
 
     @Test
     void data_of_a_server_that_died_are_not_given_back_before_they_have_started_again() {
+        Gate down = cluster.a().server().holdAt(Step.SHUT_DOWN);
         release();
-        boolean unused = cluster.a().server().endBy("a broken disk");
+        cluster.passUntil(SOON, "node-a is about to be shut down", down::isHolding);
+        assertThat(cluster.a().server().endBy("a broken disk")).isTrue();
+        down.open();
 
         cluster.pass(A_WHILE);
 
