@@ -36,7 +36,6 @@ WORKDIR /var/lib/quorate
 EXPOSE 5432 7400 7401 8008
 
 # Does this node's agent answer? How the cluster is, is another question (clusterctl status): one lost node must not make the others ill.
-# Asking takes a third of a second.
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s --retries=2 \
     CMD ["clusterctl", "--endpoints=127.0.0.1:7401", "--timeout=3s", "version"]
 

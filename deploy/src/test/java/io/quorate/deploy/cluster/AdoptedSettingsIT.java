@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a server was configured with before Quorate is there on every node, and on the next primary. */
+@Tag("slow")
 class AdoptedSettingsIT {
     private static final int NODES = 3;
 
@@ -122,7 +123,6 @@ class AdoptedSettingsIT {
 
     /** The log is lost with the old cluster, and with it what was recorded there. */
     @Test
-    @Tag("slow")
     void a_cluster_that_is_founded_anew_on_a_restored_backup_has_the_settings_of_the_old_one() throws IOException {
         Path folder = Files.createTempDirectory("quorate").toRealPath();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));

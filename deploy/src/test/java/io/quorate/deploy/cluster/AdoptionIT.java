@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The whole way of a database that was there before Quorate: into a cluster, through a failover, and out again. */
@@ -33,6 +34,7 @@ class AdoptionIT {
     }
 
     /** Not when its agent starts, and not when the node is stopped or taken out of the cluster, which ends the server of any other. */
+    @Tag("slow")
     @Test
     void a_server_that_is_not_the_clusters_goes_on_whatever_becomes_of_the_node() throws IOException {
         try (PgbenchDatabase database = PgbenchDatabase.make();

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -59,6 +60,7 @@ class ClusterctlIT {
                 () -> cluster.run("clusterctl", plugin).exitCode() == 0);
     }
 
+    @Tag("slow")
     @Test
     void after_a_wait_for_the_next_epoch_the_first_write_succeeds(Incident incident) throws IOException {
         LocalCluster cluster = incident.cluster();

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.TestInstance;
  * networks; is skipped elsewhere.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 class CutIT {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration TWO_LEASES = LEASE.multipliedBy(2);
@@ -67,7 +68,6 @@ class CutIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_primary_cut_off_with_a_client_acknowledges_nothing_to_it_and_is_not_writable_beyond_its_lease()
             throws SQLException, IOException {
@@ -123,7 +123,6 @@ class CutIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_standby_that_is_cut_off_holds_nobody_up_and_streams_again() throws SQLException {
         String standby = cluster.namesBut(primary).get(0);
@@ -136,7 +135,6 @@ class CutIT {
     }
 
     /** TCP would try again 51 s after the cut. Nobody leads meanwhile, so every connection of Raft has something to send. */
-    @Tag("slow")
     @Test
     void nodes_that_were_all_cut_off_from_each_other_for_long_are_a_cluster_soon_after() throws SQLException {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two of three nodes are lost for good, and the third goes on by an operator's word; the two come back all the same. */
+@Tag("slow")
 class RecoverQuorumIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration COMMAND = Duration.ofMinutes(1);
@@ -64,7 +65,6 @@ class RecoverQuorumIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void it_is_done_from_one_place_while_the_survivors_agent_runs() throws Exception {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {

@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -56,6 +57,7 @@ class RejoinIT {
         return answer;
     }
 
+    @Tag("slow")
     @Test
     void a_standby_that_lost_its_data_directory_is_cloned(Incident incident) throws SQLException, IOException {
         LocalCluster cluster = incident.cluster();

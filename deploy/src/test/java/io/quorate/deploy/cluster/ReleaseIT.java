@@ -8,9 +8,11 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A whole cluster is given back to its owner, who goes on with one ordinary server. */
+@Tag("slow")
 class ReleaseIT {
     private static final Duration LATEST_FORMAT = Duration.ofSeconds(60);
     private static final Duration SOON = Duration.ofSeconds(60);

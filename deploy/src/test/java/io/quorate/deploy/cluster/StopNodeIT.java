@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Whole nodes are stopped one after another, the first one while an application writes; then all start again. */
 @ExtendWith(SharedCluster.class)
+@Tag("slow")
 class StopNodeIT {
     @Test
     void a_primary_hands_over_and_nothing_of_a_stopped_node_is_left_or_comes_back_by_itself(Incident incident)

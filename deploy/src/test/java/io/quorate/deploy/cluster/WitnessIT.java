@@ -56,6 +56,7 @@ class WitnessIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void without_its_witness_the_primary_goes_on_and_with_the_witness_it_goes_on_without_its_standby(Incident incident)
             throws SQLException {

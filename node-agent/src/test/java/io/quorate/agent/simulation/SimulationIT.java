@@ -2,11 +2,13 @@ package io.quorate.agent.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** As {@link SimulationTest}, with more seeds. */
 @ExtendWith(Quiet.class)
+@Tag("slow")
 class SimulationIT {
     private static final int COUNT = 300;
 
