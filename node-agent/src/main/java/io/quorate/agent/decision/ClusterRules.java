@@ -74,7 +74,7 @@ public final class ClusterRules {
             new ClusterRule("C15", "eager failover is off, and would doubt the lease now: note that", Doubts::note),
             new ClusterRule(
                     "C10",
-                    "the coordinator runs on the node of a primary that is established: hand Raft leadership to another voter",
+                    "the coordinator runs on the node of an established primary, and the others are a majority: hand Raft leadership to another voter",
                     ClusterRules::moveLeadership),
             new ClusterRule(
                     "C99",
@@ -138,10 +138,19 @@ public final class ClusterRules {
         if (!isOnPrimary || !isSettled) {
             return Optional.empty();
         }
-        return view.state().members().values().stream()
+        List<Member> others = view.state().members().values().stream()
                 .filter(member -> !member.id().equals(view.self()))
                 .filter(member -> view.cluster().isReachable(member.id()))
+                .toList();
+        // The move spares an election when this node is lost. Where the others could hold none, it would only put the
+        // lease at risk.
+        if (2 * others.size() <= view.state().members().size()) {
+            return Optional.empty();
+        }
+        return others.stream()
                 .min(Comparator.comparing((Member member) -> member.kind() != MemberKind.WITNESS)
+                        // One that has only just come back is still busy with that.
+                        .thenComparing(member -> !view.cluster().streamsFromPrimary(member.id()))
                         .thenComparing(Member::id))
                 .map(member -> new TransferLeadership(member.id()));
     }

@@ -37,6 +37,7 @@ import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.statemachine.ClusterStateMachine;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -345,7 +346,29 @@ class ClusterRulesTest {
         ClusterState state = withWitness(ClusterStates.healthy());
         assertThat(decide(seenFrom(heard(state, standby(NODE_B), witness()), NODE_A)))
                 .isEqualTo(new TransferLeadership(WITNESS));
-        assertThat(decide(seenFrom(heard(state, standby(NODE_B)), NODE_A))).isEqualTo(new TransferLeadership(NODE_B));
+
+        NodeId fourth = new NodeId("node-d");
+        List<Member> five = new ArrayList<>(ClusterStates.healthy().members().values());
+        five.addAll(List.of(ClusterStates.data(fourth), ClusterStates.witness(WITNESS)));
+        ClusterState larger = state.change().members(five).build();
+        assertThat(decide(seenFrom(heard(larger, standby(NODE_B), standby(NODE_C), standby(fourth)), NODE_A)))
+                .isEqualTo(new TransferLeadership(NODE_B));
+        assertThat(decide(seenFrom(heard(larger, standby(NODE_B), witness()), NODE_A)))
+                .as("two of five")
+                .isInstanceOf(Wait.class);
+    }
+
+    @Test
+    void leadership_is_moved_to_a_standby_that_streams_rather_than_to_one_that_has_just_come_back() {
+        NodeStatus primary = StatusBuilder.primary(NODE_A.name()).build();
+        CoordinatorView view = heard(ClusterStates.healthy(), primary, empty(NODE_B), standby(NODE_C));
+        assertThat(decide(seenFrom(view, NODE_A))).isEqualTo(new TransferLeadership(NODE_C));
+    }
+
+    @Test
+    void leadership_stays_where_it_is_while_the_others_are_no_majority_without_the_primary() {
+        assertThat(decide(seenFrom(heard(ClusterStates.healthy(), standby(NODE_B)), NODE_A)))
+                .isInstanceOf(Wait.class);
     }
 
     @Test
