@@ -179,7 +179,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <forkCount>3</forkCount>
+          <forkCount>4</forkCount>
           <!-- The simulation takes longest, and would leave a processor idle if it came last. -->
           <runOrder>reversealphabetical</runOrder>
         </configuration>
@@ -188,6 +188,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <forkCount>4</forkCount>
           <runOrder>reversealphabetical</runOrder>
         </configuration>
       </plugin>
