@@ -30,6 +30,7 @@
     <!-- Warnings end the build on the reference JDK (17). Later JDKs know more warnings: see the profile below. -->
     <quorate.failOnWarning>true</quorate.failOnWarning>
     <quorate.lint>-Xlint:all,-processing</quorate.lint>
+    <quorate.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</quorate.errorprone>
     <quorate.test.jvm>-Xmx384m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</quorate.test.jvm>
 
     <integration-tests.at.once>2</integration-tests.at.once>
@@ -398,7 +399,7 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+              <arg>${quorate.errorprone}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -603,6 +604,34 @@
         <integration-tests.at.once>1</integration-tests.at.once>
         <excludedGroups />
         <endurance.rounds>20</endurance.rounds>
+      </properties>
+    </profile>
+    <!-- Two halves of one build, which deploy/local/verify runs at once: see deploy/local/style.sh. This one judges the style ... -->
+    <profile>
+      <id>style</id>
+      <activation>
+        <property>
+          <name>env.QUORATE_LOCAL_STYLE</name>
+          <value>here</value>
+        </property>
+      </activation>
+      <build>
+        <directory>${project.basedir}/target/style</directory>
+      </build>
+    </profile>
+    <!-- ... and this one does all else. -->
+    <profile>
+      <id>style-elsewhere</id>
+      <activation>
+        <property>
+          <name>env.QUORATE_LOCAL_STYLE</name>
+          <value>elsewhere</value>
+        </property>
+      </activation>
+      <properties>
+        <!-- An empty argument is refused; this one is given anyway. -->
+        <quorate.errorprone>${quorate.lint}</quorate.errorprone>
+        <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
     <profile>

@@ -1,4 +1,4 @@
-# Sourced by `verify`, after lib.sh and timing.sh: the parts of everything, and which of them have passed.
+# Sourced by `verify`, after lib.sh, timing.sh and style.sh: the parts of everything, and which of them have passed.
 
 # Below `target`, as all that a build leaves: `mvn clean` begins anew.
 passed_parts=$project_root/target/passed-parts.txt
@@ -102,6 +102,7 @@ check() {
     # Where a module has nothing to test, Failsafe would judge it by what it has last been given.
     find "$project_root" -path '*/target/failsafe-reports/failsafe-summary.xml' -delete
     timed_maven -B -ntp "$@" "${arguments[@]}" verify || return
+    style_holds || return
     if [[ $verdict && $verdict == "$(verdict_on "$@")" ]]; then
         mkdir -p "${passed_parts%/*}"
         printf '%s\n' "$verdict" >>"$passed_parts"

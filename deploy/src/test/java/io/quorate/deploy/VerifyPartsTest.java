@@ -130,7 +130,7 @@ class VerifyPartsTest {
                         """
                         set -euo pipefail
                         cd "$2"
-                        for part in local/lib local/timing local/parts; do . "$1/$part.sh"; done
+                        for part in local/lib local/timing local/style local/parts; do . "$1/$part.sh"; done
                         container_tests=(-Pchaos-smoke)
                         arguments=(-o)
                         again=''
