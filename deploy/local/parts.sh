@@ -100,10 +100,10 @@ check() {
     local verdict
     verdict=$(verdict_on "$@") || verdict=''
     # Where a module has nothing to test, Failsafe would judge it by what it has last been given.
-    find "$project_root" -path '*/target/failsafe-reports/failsafe-summary.xml' -delete
+    find "$project_root" -ignore_readdir_race -path '*/target/failsafe-reports/failsafe-summary.xml' -delete
     timed_maven -B -ntp "$@" "${arguments[@]}" verify || return
     style_holds || return
-    if [[ $verdict && $verdict == "$(verdict_on "$@")" ]]; then
+    if [[ $verdict && $verdict == "$(verdict_on "$@")" ]] && is_style_current; then
         mkdir -p "${passed_parts%/*}"
         printf '%s\n' "$verdict" >>"$passed_parts"
     fi

@@ -26,11 +26,15 @@ class VerifyStyleTest {
             set -euo pipefail
             for part in local/lib local/engine src/main/libexec/restarts local/style local/parts; do . "$1/$part.sh"; done
             cd "$2"
-            git() { [[ $3 == status ]] || echo c0ffee; }
+            git() { [[ $3 == status ]] || cat commit; }
             timed_maven() { mvn "$@"; }
+            echo c0ffee >commit
             tools='JDK 17' project_root=$PWD passed_parts=$PWD/passed arguments=("$3")
+            mkdir -p client/target/classes
+            trap end_style EXIT
             begin_style "${arguments[@]}"
-            check || exit
+            [[ ! -e next-commit ]] || mv next-commit commit
+            check || check
             """;
 
     @TempDir
@@ -46,6 +50,7 @@ class VerifyStyleTest {
                 .contains("elsewhere: -B -ntp -o verify")
                 .anyMatch(line -> line.startsWith("here: ") && line.endsWith(" -o test-compile spotless:check"));
         assertThat(folder.resolve("passed")).exists();
+        assertThat(folder.resolve("client/target/classes")).exists();
     }
 
     @Test
@@ -54,6 +59,17 @@ class VerifyStyleTest {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.output()).contains("the style does not hold");
+        assertThat(folder.resolve("passed"))
+                .as("of the first part, or of a later one")
+                .doesNotExist();
+        assertThat(folder.resolve("client/target/classes")).doesNotExist();
+    }
+
+    @Test
+    void a_commit_that_was_made_after_the_judging_began_has_not_passed() throws IOException {
+        Files.writeString(folder.resolve("next-commit"), "decaf");
+
+        assertThat(check("-o", 0).exitCode()).isZero();
         assertThat(folder.resolve("passed")).doesNotExist();
     }
 
