@@ -36,7 +36,7 @@ class WitnessIT {
     }
 
     private static void losePrimary(boolean isWitnessCoordinator, Incident whole) throws SQLException {
-        Incident incident = coordinatedBy(whole, isWitnessCoordinator ? WITNESS : standby(whole));
+        Incident incident = coordinatedBy(whole, isWitnessCoordinator);
         LocalCluster cluster = incident.cluster();
         AgentLog witness = AgentLog.of(cluster.node(WITNESS));
         try (InsertLoad load = incident.load()) {
@@ -146,21 +146,36 @@ class WitnessIT {
         }
     }
 
-    /** Leadership is kept off the primary's node, so it is there when the third one is down. */
-    private static Incident coordinatedBy(Incident incident, String wanted) {
-        if (incident.before().coordinator().equals(wanted)) {
-            return incident;
-        }
+    /**
+     * Who coordinates in the place of the wanted one is ended. Should the primary win the election, it hands the leadership to the witness when
+     * all are back; for a standby to have it, the primary becomes one.
+     */
+    private static Incident coordinatedBy(Incident incident, boolean isWitness) {
         LocalCluster cluster = incident.cluster();
-        String third = wanted.equals(WITNESS) ? standby(incident) : WITNESS;
-        cluster.crash(third, "agent");
+        String third = isWitness ? standby(incident) : WITNESS;
+        if (!incident.before().coordinator().equals(isWitness ? WITNESS : standby(incident))) {
+            cluster.crash(third, "agent");
+            ClusterStatus elected = cluster.await(
+                    "another coordinator than " + third,
+                    Incident.WRITABLE,
+                    now -> now.isQuorum()
+                            && !now.coordinator().equals(third)
+                            && cluster.names().contains(now.coordinator()));
+            if (!isWitness && elected.coordinator().equals(incident.primary())) {
+                cluster.succeed("clusterctl", "switchover", "--yes");
+            }
+            cluster.start(third);
+        }
         cluster.await(
-                wanted + " coordinates",
-                Incident.WRITABLE,
-                now -> now.isQuorum() && now.coordinator().equals(wanted));
-        cluster.start(third);
+                (isWitness ? "the witness" : "the standby") + " coordinates",
+                Incident.STREAMS,
+                now -> now.isQuorum()
+                        && now.primary()
+                                .filter(name -> !name.equals(now.coordinator()))
+                                .isPresent()
+                        && now.coordinator().equals(WITNESS) == isWitness);
         Incident again = Incident.in(cluster, incident.figures());
-        assertThat(again.before().coordinator()).isEqualTo(wanted);
+        assertThat(again.before().coordinator()).isEqualTo(isWitness ? WITNESS : standby(again));
         return again;
     }
 
