@@ -29,6 +29,7 @@ final class FreshHosts implements AutoCloseable {
     private final Path directory;
     private final NodeNetwork network;
     private final List<String> names;
+    private final KeptClient client = new KeptClient();
     private final Runnable onExit = this::end;
     private final List<String> typed = new ArrayList<>();
 
@@ -107,14 +108,18 @@ final class FreshHosts implements AutoCloseable {
     ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
         List<ClusterStatus> last = new ArrayList<>();
         awaitThat(what, deadline, () -> {
-            last.add(0, new ClusterStatus(ask("-o", "json", "status").json()));
+            last.add(0, new ClusterStatus(client.status(endpoint(), Question.access(directory))));
             return condition.test(last.get(0));
         });
         return last.get(0);
     }
 
     private ProgramRun ask(String... arguments) {
-        return Question.ask(directory, address(names.get(0)) + ":" + API, arguments);
+        return Question.ask(directory, endpoint(), arguments);
+    }
+
+    private String endpoint() {
+        return address(names.get(0)) + ":" + API;
     }
 
     void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
@@ -144,6 +149,7 @@ final class FreshHosts implements AutoCloseable {
     @Override
     public void close() throws IOException {
         Leftovers.forget(onExit);
+        client.close();
         remove();
     }
 

@@ -2,6 +2,7 @@ package io.quorate.deploy.cluster;
 
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -10,19 +11,32 @@ import org.awaitility.core.ConditionTimeoutException;
 final class Waiting {
     static final Duration POLL = Duration.ofMillis(200);
 
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
+
     private Waiting() {}
 
     /** Waits until this holds, and shows the cluster if it does not. */
     static void until(String what, Duration deadline, Callable<Boolean> condition, Supplier<String> description) {
+        AtomicLong lastLook = new AtomicLong();
         try {
             Awaitility.await(what)
                     .atMost(deadline)
                     .pollDelay(Duration.ZERO)
-                    .pollInterval(POLL)
-                    .until(condition);
+                    .pollInterval((count, previous) -> pauseAfter(Duration.ofNanos(lastLook.get())))
+                    .until(() -> {
+                        long begun = System.nanoTime();
+                        boolean holds = condition.call();
+                        lastLook.set(System.nanoTime() - begun);
+                        return holds;
+                    });
         } catch (ConditionTimeoutException e) {
             throw new AssertionError(
                     "not within " + deadline.toSeconds() + " s: " + what + "\n" + description.get(), e);
         }
+    }
+
+    /** A look that starts a program takes the processors from what is waited for: such looks get a third of the time. */
+    private static Duration pauseAfter(Duration look) {
+        return Duration.ofNanos(Math.max(POLL.toNanos(), Math.min(2 * look.toNanos(), LONGEST_PAUSE.toNanos())));
     }
 }
