@@ -182,7 +182,8 @@ public abstract class SyncContract extends ServerContract {
         servers.losePower(0);
         done(a().startFenced(LIMIT));
 
-        assertThat(commit.isSeen()).isTrue();
+        // A server takes connections before it has replayed all.
+        servers.await(commit::isSeen, () -> "the commit is seen: " + a().observe());
     }
 
     @Test
