@@ -181,9 +181,10 @@ public abstract class SyncContract extends ServerContract {
 
         servers.losePower(0);
         done(a().startFenced(LIMIT));
+        // In recovery it may stay hidden: a checkpoint that was made while it waited names it as under way.
+        done(a().promote(new Timeline(3), EPOCH.next(), SyncSet.BLOCKED, () -> true, LIMIT));
 
-        // A server takes connections before it has replayed all.
-        servers.await(commit::isSeen, () -> "the commit is seen: " + a().observe());
+        assertThat(commit.isSeen()).isTrue();
     }
 
     @Test
