@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(Quiet.class)
 @Tag("slow")
 class SimulationIT {
-    private static final int COUNT = 300;
+    private static final int COUNT = 400;
 
     @Test
     void no_promise_is_broken_in_many_lives() {
@@ -22,14 +22,14 @@ class SimulationIT {
     @Test
     void no_promise_is_broken_by_agents_that_are_restarted_politely() {
         Lives lives = new Lives(Parts.POLITE);
-        lives.run(Seeds.first(20_000), COUNT / 3);
+        lives.run(Seeds.first(20_000), COUNT / 4);
         System.out.println(lives);
     }
 
     @Test
     void no_promise_is_broken_with_eager_failover() {
         Lives lives = new Lives(Parts.EAGER);
-        lives.run(Seeds.first(30_000), COUNT / 5);
+        lives.run(Seeds.first(30_000), COUNT * 3 / 20);
         System.out.println(lives);
 
         assertThat(lives.doubts().granted()).as("doubts that ended in a grant").isPositive();

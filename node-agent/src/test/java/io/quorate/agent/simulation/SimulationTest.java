@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(Quiet.class)
 class SimulationTest {
-    private static final int COUNT = Integer.getInteger("simulation.seeds", 150);
+    private static final int COUNT = Integer.getInteger("simulation.seeds", 50);
 
     /** In the first of these, one or another promise was broken when they were new, by the agent or by the simulation. */
     @Test
@@ -31,14 +31,14 @@ class SimulationTest {
     @Test
     void no_promise_is_broken_by_agents_that_are_restarted_politely() {
         Lives lives = new Lives(Parts.POLITE);
-        lives.run(Seeds.first(0), Math.max(1, COUNT / 25));
+        lives.run(Seeds.first(0), Math.max(1, COUNT / 8));
         System.out.println(lives);
     }
 
     @Test
     void no_promise_is_broken_with_eager_failover() {
         Lives lives = new Lives(Parts.EAGER);
-        lives.run(Seeds.first(0), Math.max(1, COUNT / 10));
+        lives.run(Seeds.first(0), Math.max(1, COUNT * 3 / 10));
         System.out.println(lives);
     }
 
