@@ -149,7 +149,7 @@ class CutIT {
             Duration whole = Duration.ofNanos(System.nanoTime() - healed);
 
             report("all cut off for " + LONG_CUT.toSeconds() + " s", load, null, whole);
-            assertThat(whole).isLessThan(AFTER_LONG_CUT);
+            assertThat(whole).as(cluster::describe).isLessThan(AFTER_LONG_CUT);
         }
     }
 
