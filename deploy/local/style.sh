@@ -1,5 +1,6 @@
-# Sourced by `verify`, after lib.sh, engine.sh and restarts.sh, with parts.sh: has the style judged beside the build. Error Prone takes two thirds of the compiler's time,
-# and a compiler keeps one processor busy. So a second Maven compiles with it, into `target/style`, and the first one does without.
+# Sourced by `verify`, after lib.sh, engine.sh and restarts.sh, with parts.sh: has the style judged beside the build.
+# Error Prone takes two thirds of the compiler's time, and a compiler keeps only one processor busy.
+# So a second Maven compiles with Error Prone, into `target/style`, and the first one does without.
 
 style_judge='' style_code=0 style_commit=''
 
