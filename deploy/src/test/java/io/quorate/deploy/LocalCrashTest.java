@@ -3,10 +3,13 @@ package io.quorate.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.consensus.segments.SharedSegment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +77,32 @@ class LocalCrashTest {
         } finally {
             innocent.destroyForcibly();
         }
+    }
+
+    @Test
+    void a_purge_releases_the_shared_memory_of_a_killed_server_and_not_that_of_another_creator() throws IOException {
+        cluster.up(3);
+        SharedSegment own = leaveSegment("n1", "$!");
+        SharedSegment foreign = leaveSegment("n2", "1");
+        try {
+            assertThat(own.exists()).isTrue();
+            assertThat(cluster.run("down", "--purge").exitCode()).isZero();
+            assertThat(own.exists()).isFalse();
+        } finally {
+            assertThat(CommandRun.of(Map.of(), List.of("ipcrm", "-m", foreign.id()))
+                            .exitCode())
+                    .as("the other one was still there")
+                    .isZero();
+        }
+    }
+
+    /** As a killed server does. The lock file names this creator; {@code $!} is the true one. */
+    private SharedSegment leaveSegment(String node, String creator) throws IOException {
+        Path data = Files.createDirectories(cluster.node(node).resolve("data"));
+        String script = "cd \"$0\"; ipcmk -M 56 >made & wait; id=$(tr -cd 0-9 <made);"
+                + " printf '%s\\n\\n\\n\\n\\n\\n  7 %s\\n' " + creator + " \"$id\" >postmaster.pid";
+        CommandRun.of(Map.of(), List.of("sh", "-c", script, data.toString()));
+        return SharedSegment.of(data).orElseThrow();
     }
 
     @Test

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.consensus.segments.SharedSegment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -440,6 +441,7 @@ final class LocalCluster implements AutoCloseable {
         if (!Files.exists(path)) {
             return;
         }
+        SharedSegment.releaseBelow(path);
         try (var all = Files.walk(path)) {
             for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(each);

@@ -1,5 +1,6 @@
 package io.quorate.agent.process;
 
+import io.quorate.consensus.segments.SharedSegment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -142,8 +143,11 @@ public final class HandStartedServer implements AutoCloseable {
     @Override
     public void close() {
         sessions.forEach(session -> session.process().destroyForcibly());
-        if (!new DataDirectoryProcesses(dataDirectory()).endAll(LONGEST_COMMAND)) {
-            throw new AssertionError("processes of " + dataDirectory() + " are left");
+        ServerEnd.end(new DataDirectoryProcesses(dataDirectory()));
+        try {
+            SharedSegment.releaseBelow(directory);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -10,11 +10,13 @@ import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.process.DurableFiles;
 import io.quorate.agent.process.FileOwner;
+import io.quorate.agent.process.ServerEnd;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.ports.FreePorts;
+import io.quorate.consensus.segments.SharedSegment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -38,7 +40,7 @@ import org.awaitility.pollinterval.PollInterval;
 /**
  * Real PostgreSQL servers for tests: nodes {@code node-a}, {@code node-b}, ... with free ports, directories of their own below a
  * short temporary path, and one set of passwords. Nothing is initialised or started until a test does so. Closing ends every
- * process of these data directories and removes them.
+ * process of these data directories and removes them, with their shared memory.
  */
 public final class TestServers implements AutoCloseable {
     /** Generous, because the machine may be busy with other tests. */
@@ -59,7 +61,6 @@ public final class TestServers implements AutoCloseable {
     private static final PollInterval EVER_MORE_RARELY = IterativePollInterval.iterative(
             last -> Duration.ofMillis(Math.min(200, last.toMillis() * 3 / 2)), Duration.ofMillis(20));
 
-    private static final Duration END_LIMIT = Duration.ofSeconds(20);
     private static final String SERVER_USER = "postgres";
 
     private final Path root;
@@ -209,12 +210,9 @@ public final class TestServers implements AutoCloseable {
     public void close() throws IOException {
         for (TestServer server : servers) {
             server.close();
-            if (!server.processes().endAll(END_LIMIT)) {
-                throw new IllegalStateException(
-                        "processes of " + server.settings().data() + " do not end: "
-                                + server.processes().all());
-            }
+            ServerEnd.end(server.processes());
         }
+        SharedSegment.releaseBelow(root);
         delete(root);
     }
 
