@@ -50,17 +50,6 @@ discard_cluster() {
     say "ended the cluster in $dir"
 }
 
-# The System V segment of a server that has crashed: only a start in the same directory would remove it, and a machine has 4096.
-# The lock file has the server's pid in its first line and the segment in its seventh.
-release_segment() {
-    local lines id
-    { mapfile -t lines <"$(data_directory "$1")/postmaster.pid"; } 2>/dev/null || return 0
-    read -r _ id <<<"${lines[6]:-}"
-    if awk -v id="$id" -v pid="${lines[0]:-}" '$2 == id && $5 == pid && $7 == 0 { found = 1 } END { exit !found }' /proc/sysvipc/shm; then
-        as_owner ipcrm -m "$id" || say "the shared memory segment $id of $1 stays"
-    fi
-}
-
 # What is frozen could not end.
 stop_agents() {
     local node pids
