@@ -31,7 +31,8 @@
     <quorate.failOnWarning>true</quorate.failOnWarning>
     <quorate.lint>-Xlint:all,-processing</quorate.lint>
     <quorate.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</quorate.errorprone>
-    <quorate.test.jvm>-Xmx384m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</quorate.test.jvm>
+    <quorate.test.jit>-XX:TieredStopAtLevel=1</quorate.test.jit>
+    <quorate.test.jvm>-Xmx384m -XX:+UseSerialGC ${quorate.test.jit} -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</quorate.test.jvm>
 
     <integration-tests.at.once>2</integration-tests.at.once>
     <!-- Of the servers in integration tests; empty for the newest that is installed. -->
@@ -604,6 +605,13 @@
         <integration-tests.at.once>1</integration-tests.at.once>
         <excludedGroups />
         <endurance.rounds>20</endurance.rounds>
+      </properties>
+    </profile>
+    <!-- For tests that compute for minutes, as simulated lives do: the optimising compiler, which costs others more than it gains. -->
+    <profile>
+      <id>computing</id>
+      <properties>
+        <quorate.test.jit>-XX:+TieredCompilation</quorate.test.jit>
       </properties>
     </profile>
     <!-- Two halves of one build, which deploy/local/verify runs at once: see deploy/local/style.sh. This one judges the style ... -->

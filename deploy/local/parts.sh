@@ -41,10 +41,10 @@ run_parts() {
     done
     # Its record would have the next run go on after the lives that it has convicted.
     rm -f "$project_root/target/simulated-lives.tsv" "$project_root/target/simulated-eager-lives.tsv"
-    part "simulated lives" -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT -Dsimulation.minutes=20 \
+    part "simulated lives" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT -Dsimulation.minutes=20 \
         -Dsimulation.record="$project_root/target/simulated-lives.tsv"
-    part "simulated lives with eager failover" -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT -Dsimulation.minutes=10 \
-        -Dsimulation.eager=true -Dsimulation.record="$project_root/target/simulated-eager-lives.tsv"
+    part "simulated lives with eager failover" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT \
+        -Dsimulation.minutes=10 -Dsimulation.eager=true -Dsimulation.record="$project_root/target/simulated-eager-lives.tsv"
     part "a round of endurance" -Pendurance "${only[@]}" -Dit.test='*IT,!OverheadIT' -Dendurance.rounds=1 \
         -Dendurance.record="$project_root/target/endurance-$commit.txt"
     part "a round of the benchmark" -pl deploy "${only[@]}" -Dit.test=BenchmarkIT -Dbenchmark.rounds=1 \
