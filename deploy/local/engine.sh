@@ -7,6 +7,7 @@ systemd=/run/systemd/system
 started_engine=''
 engine_log=''
 attended=''
+is_starting='' is_signal_put_off=''
 
 engine_answers() { have docker && timeout 10 docker version --format '{{.Server.Version}}' >/dev/null 2>&1; }
 
@@ -36,8 +37,7 @@ launch_engine() {
     else
         engine_log=$(mktemp)
         # In a session of its own: who interrupts this script ends the tests first.
-        setsid dockerd >"$engine_log" 2>&1 </dev/null &
-        started_engine=$!
+        start_as started_engine setsid dockerd >"$engine_log" 2>&1 </dev/null
     fi
     until engine_answers; do
         if ((SECONDS >= deadline)) || ! is_engine_alive; then
@@ -80,15 +80,31 @@ stop_engine_at_end() {
 }
 
 on_end_signal() {
-    [[ $attended ]] || exit 143
-    kill -TERM "$attended" 2>/dev/null || true
+    if [[ $is_starting ]]; then
+        is_signal_put_off=yes
+    elif [[ $attended ]]; then
+        kill -TERM "$attended" 2>/dev/null || true
+    else
+        exit 143
+    fi
+}
+
+# Starts a program in the background, and keeps its pid: VARIABLE PROGRAM... A signal in between waits, or the program would be left behind.
+start_as() {
+    is_starting=yes
+    "${@:2}" &
+    printf -v "$1" %s $!
+    is_starting=''
+    if [[ $is_signal_put_off ]]; then
+        is_signal_put_off=''
+        on_end_signal
+    fi
 }
 
 # Runs a program and returns its exit code.
 attend() {
     local code=0
-    "$@" &
-    attended=$!
+    start_as attended "$@"
     await_end "$attended" || code=$?
     attended=''
     return "$code"

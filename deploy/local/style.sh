@@ -13,8 +13,8 @@ begin_style() {
     done
     # Both may fetch the same file: each writes one of its own, and moves it into place.
     export MAVEN_OPTS="${MAVEN_OPTS:-} -Daether.connector.resumeDownloads=false"
-    QUORATE_LOCAL_STYLE=here mvn -q -B -ntp -Dstyle.color=never -f "$project_root" "$@" test-compile spotless:check </dev/null >&2 &
-    style_judge=$!
+    QUORATE_LOCAL_STYLE=here start_as style_judge \
+        mvn -q -B -ntp -Dstyle.color=never -f "$project_root" "$@" test-compile spotless:check </dev/null >&2
     style_commit=$(tested_commit) || true
     export QUORATE_LOCAL_STYLE=elsewhere
 }

@@ -93,6 +93,35 @@ class LocalEngineTest {
         assertThat(folder.resolve("stopped")).exists();
     }
 
+    /** The trap DEBUG runs before each command, so also before the first one after the start. */
+    @Test
+    void a_signal_that_comes_before_the_pid_is_noted_ends_the_program_too() {
+        CommandRun run = bash("""
+                stop_engine_at_end
+                start_engine
+                program() {
+                    trap - DEBUG
+                    trap 'engine_answers && echo ended before the engine; exit 143' TERM
+                    touch ready
+                    for _ in {1..200}; do read -rt 0.05 nothing || :; done <>pipe
+                }
+                signal_once_it_runs() {
+                    [[ $BASHPID == "$$" && $! != "$started_engine" && ! -e signalled ]] || return 0
+                    until [[ -e ready ]]; do sleep 0.01; done
+                    touch signalled
+                    kill -TERM $$
+                }
+                mkfifo pipe
+                set -o functrace
+                trap signal_once_it_runs DEBUG
+                attend program
+                echo not reached
+                """);
+        assertThat(run.exitCode()).as(run.output()).isEqualTo(143);
+        assertThat(run.output()).endsWith("\nended before the engine\n");
+        assertThat(folder.resolve("stopped")).exists();
+    }
+
     @Test
     void the_exit_code_is_that_of_the_program() {
         assertThat(bash("attend true\nattend bash -c 'exit 5'\n").exitCode()).isEqualTo(5);
