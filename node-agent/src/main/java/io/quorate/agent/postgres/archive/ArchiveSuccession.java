@@ -84,7 +84,7 @@ public final class ArchiveSuccession {
         }
         Timeline own = WalSegments.timeline(segment.get());
         long bytes = WalSegments.bytes(session);
-        PartialFile.passOverIfRefused(session, wal, on.writer());
+        PartialFile.passOverIfRefused(session, wal, on);
         boolean isWhole =
                 own.number() == 1 || mark.read().map(WalPosition::timeline).equals(Optional.of(own));
         List<String> told = isWhole ? List.of() : inherit(session, own, promotions, bytes);
@@ -123,7 +123,7 @@ public final class ArchiveSuccession {
 
     /** At once, also while the archive is away: a checkpoint removes what is taken for archived. */
     private Inheritance handOverWal(ServerSession session, Timeline own, List<Promotion> promotions, long bytes)
-            throws IOException, SQLException {
+            throws IOException, SQLException, InterruptedException {
         TimelineHistory history = on.history().read(own);
         Optional<WalPosition> whole = mark.read().map(former(history, promotions)::onOwnLine);
         FormerWal former = whole.isPresent() ? FormerWal.of(wal.names(), history, whole.get(), bytes) : FormerWal.NONE;

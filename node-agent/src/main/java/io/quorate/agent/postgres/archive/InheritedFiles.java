@@ -30,9 +30,6 @@ final class InheritedFiles {
             + " THEN last_failed_wal END, last_archived_wal, archived_count,"
             + " current_setting('archive_command') FROM pg_stat_archiver";
 
-    /** Wakes the archiver, which would look again within a minute. Not that of PostgreSQL 13. */
-    static final String WAKE = "SELECT pg_reload_conf()";
-
     private static final String WRITE = "SELECT pg_logical_emit_message(false, 'quorate', 'archive')";
     private static final String NEXT_SEGMENT = "SELECT pg_switch_wal()";
 
@@ -62,7 +59,8 @@ final class InheritedFiles {
         return waiting.isEmpty();
     }
 
-    void handOver(ServerSession session, Collection<String> names) throws IOException, SQLException {
+    void handOver(ServerSession session, Collection<String> names)
+            throws IOException, SQLException, InterruptedException {
         if (names.isEmpty()) {
             return;
         }
@@ -70,7 +68,7 @@ final class InheritedFiles {
             wal.await(on.writer(), name);
             waiting.add(name);
         }
-        session.execute(WAKE);
+        new Archiver(on).wake(session);
     }
 
     /** Returns what is taken for archived, since the archive takes other files and not this one. */
@@ -94,7 +92,7 @@ final class InheritedFiles {
                 session.execute(NEXT_SEGMENT);
             }
             refused.putIfAbsent(failing.get(), archived);
-            session.execute(WAKE);
+            new Archiver(on).wake(session);
             return List.of();
         }
         List<String> proved = refused.entrySet().stream()

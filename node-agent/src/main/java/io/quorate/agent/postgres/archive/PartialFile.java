@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.WalSegments;
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.postgres.config.ServerContext;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -17,16 +17,16 @@ final class PartialFile {
 
     private PartialFile() {}
 
-    static void passOverIfRefused(ServerSession session, WalSegments wal, DurableFiles writer)
-            throws IOException, SQLException {
+    static void passOverIfRefused(ServerSession session, WalSegments wal, ServerContext on)
+            throws IOException, SQLException, InterruptedException {
         if (wal.unarchived().stream().noneMatch(name -> name.endsWith(SUFFIX))) {
             return;
         }
         Optional<String> failing = session.row(InheritedFiles.ARCHIVER).get(0).filter(name -> name.endsWith(SUFFIX));
         if (failing.isPresent()) {
-            wal.markArchived(writer, failing.get());
+            wal.markArchived(on.writer(), failing.get());
             wal.forget(failing.get());
-            session.execute(InheritedFiles.WAKE);
+            new Archiver(on).wake(session);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.archive.Archiver;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProcessStatus;
 import io.quorate.agent.process.ProgramRun;
@@ -10,7 +11,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +30,6 @@ final class LastArchiving {
 
     private static final Duration TO_END = Duration.ofSeconds(1);
     private static final Pattern SENDER = Pattern.compile(": walsender ");
-    private static final Pattern ARCHIVER = Pattern.compile(": archiver( .*)?$");
 
     private final ServerContext on;
 
@@ -43,7 +42,7 @@ final class LastArchiving {
         Deadline end = Deadline.in(LONGEST);
         while (!on.processes().all().isEmpty()) {
             Optional<ProcessHandle> command = command();
-            boolean isAlone = !isAnyOf(SENDER);
+            boolean isAlone = !isSending();
             if (end.hasPassed()
                     || (isAlone && command.filter(LastArchiving::hangs).isPresent())) {
                 endNow(command);
@@ -54,20 +53,15 @@ final class LastArchiving {
     }
 
     /** A standby that still receives the end may be the one that is to take over. */
-    private boolean isAnyOf(Pattern kind) {
-        return of(kind).findAny().isPresent();
-    }
-
-    private Stream<Long> of(Pattern kind) {
+    private boolean isSending() {
         return on.processes().all().stream()
-                .filter(pid -> kind.matcher(String.join(" ", ProcessStatus.argumentsOf(pid)))
+                .anyMatch(pid -> SENDER.matcher(String.join(" ", ProcessStatus.argumentsOf(pid)))
                         .find());
     }
 
     private Optional<ProcessHandle> command() {
-        return of(ARCHIVER)
-                .findFirst()
-                .flatMap(ProcessHandle::of)
+        return new Archiver(on)
+                .process()
                 .flatMap(archiver -> archiver.children().findFirst());
     }
 

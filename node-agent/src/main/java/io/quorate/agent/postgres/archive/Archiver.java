@@ -1,0 +1,73 @@
+package io.quorate.agent.postgres.archive;
+
+import io.quorate.agent.postgres.access.DataDirectoryLook;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.ProcessStatus;
+import io.quorate.agent.process.ProgramRun;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** PostgreSQL's process that runs {@code archive_command}. By itself it looks for work once a minute, and when a segment ends. */
+public final class Archiver {
+    /** The session of a role that is called "archiver" has other words after that. */
+    private static final Pattern TITLE = Pattern.compile(": archiver( +(archiving|last was|failed on) \\S+)? *$");
+
+    private static final int FIRST_WOKEN_BY_RELOAD = 14;
+    private static final Duration TO_SIGNAL = Duration.ofSeconds(10);
+
+    private final ServerContext on;
+
+    public Archiver(ServerContext on) {
+        this.on = on;
+    }
+
+    /** Empty while there is none. */
+    public Optional<ProcessHandle> process() {
+        return on.processes().all().stream()
+                .flatMap(pid -> ProcessHandle.of(pid).stream())
+                .filter(Archiver::hasTitle)
+                // For a moment its command has the same title.
+                .filter(process -> process.parent().filter(Archiver::hasTitle).isEmpty())
+                .findFirst();
+    }
+
+    private static boolean hasTitle(ProcessHandle process) {
+        return isTitle(String.join(" ", ProcessStatus.argumentsOf(process.pid())));
+    }
+
+    static boolean isTitle(String title) {
+        return TITLE.matcher(title).find();
+    }
+
+    /** Has it look for files now. One that is not there, or has ended meanwhile, looks when it starts. */
+    void wake(ServerSession session) throws IOException, SQLException, InterruptedException {
+        if (DataDirectoryLook.majorVersion(on.files().data()).orElse(FIRST_WOKEN_BY_RELOAD) >= FIRST_WOKEN_BY_RELOAD) {
+            session.execute("SELECT pg_reload_conf()");
+            return;
+        }
+        Optional<ProcessHandle> archiver = process();
+        if (archiver.isPresent()) {
+            signal(archiver.get());
+        }
+    }
+
+    /** As the postmaster does when a segment has ended. */
+    private void signal(ProcessHandle archiver) throws IOException, InterruptedException {
+        try {
+            ProgramRun run = on.programs()
+                    .run("pg_ctl", List.of("kill", "USR1", Long.toString(archiver.pid())), Deadline.in(TO_SIGNAL));
+            if (!run.isSuccess() && archiver.isAlive()) {
+                throw new IOException("PostgreSQL's archiver cannot be woken: pg_ctl " + run.summary());
+            }
+        } catch (OperationFailed e) {
+            throw new IOException("PostgreSQL's archiver cannot be woken: " + e.getMessage(), e);
+        }
+    }
+}
