@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.KnownBackups.Proof;
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
@@ -158,7 +159,12 @@ class ServerBackupsIT {
 
         Files.move(aside, first, StandardCopyOption.REPLACE_EXISTING);
         String label = backups(a).list(plan, LIMIT).all().get(0).label();
-        assertThat(prove()).contains(label, "read every table of", "pg_amcheck found no damage");
+        String proof = prove();
+        assertThat(proof).contains(label, "read every table of");
+        // PostgreSQL 13 has no such program.
+        assertThat(proof.contains("pg_amcheck found no damage"))
+                .as(proof)
+                .isEqualTo(DataDirectoryLook.majorVersion(a.settings().data()).orElseThrow() >= 14);
         assertThat(backups(a).lastProof().map(Proof::label)).contains(label);
         b.done(restoreOnB("latest"));
         assertThat(b.dataFile("pg_wal/archive_status/00000003.history.ready"))
