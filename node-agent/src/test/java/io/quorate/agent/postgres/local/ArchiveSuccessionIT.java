@@ -80,7 +80,7 @@ class ArchiveSuccessionIT {
         b.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         b.execute("SELECT pg_switch_wal()");
         servers.await(
-                () -> look(fed).isEmpty() && isWholeIn(5, fed) && isIdle(),
+                () -> look(fed).isEmpty() && isWholeIn(5, fed) && isIdle(b),
                 () -> "the archive is whole: " + fed.mark() + ", " + files(archive));
 
         assertThat(files(archive)).contains("00000002.history", "00000003.history", "00000004.history");
@@ -390,8 +390,8 @@ class ArchiveSuccessionIT {
         }
     }
 
-    private boolean isIdle() {
-        return b.query("SELECT count(*)::text FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'")
+    private static boolean isIdle(TestServer node) {
+        return node.query("SELECT count(*)::text FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'")
                 .contains("0");
     }
 
@@ -435,9 +435,10 @@ class ArchiveSuccessionIT {
         return new WalPosition(new Timeline(2), Lsn.parse(next));
     }
 
+    /** Not by its name: where nothing was written since the last switch, PostgreSQL 17 and later name the segment that has only begun. */
     private void awaitArchivedSegment() {
-        String end = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
-        servers.await(() -> files(archive).contains(end), () -> end + " is archived: " + files(archive));
+        a.execute("SELECT pg_switch_wal()");
+        servers.await(() -> isIdle(a), () -> "all of a is archived: " + files(archive));
     }
 
     /** The first of them is archived after all. */
