@@ -7,17 +7,22 @@ import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProcessStatus;
 import io.quorate.agent.process.ProgramRun;
-import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** PostgreSQL's process that runs {@code archive_command}. By itself it looks for work once a minute, and when a segment ends. */
 public final class Archiver {
+    private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
+
     /** The session of a role that is called "archiver" has other words after that. */
-    private static final Pattern TITLE = Pattern.compile(": archiver( +(archiving|last was|failed on) \\S+)? *$");
+    private static final Pattern TITLE =
+            Pattern.compile(": archiver( +(archiving|last was|failed on) [0-9A-F]{8}\\S*)? *$");
 
     private static final int FIRST_WOKEN_BY_RELOAD = 14;
     private static final Duration TO_SIGNAL = Duration.ofSeconds(10);
@@ -46,28 +51,33 @@ public final class Archiver {
         return TITLE.matcher(title).find();
     }
 
-    /** Has it look for files now. One that is not there, or has ended meanwhile, looks when it starts. */
-    void wake(ServerSession session) throws IOException, SQLException, InterruptedException {
+    /** Has it look for files now. One that is not there looks when it starts. */
+    void wake(ServerSession session) throws SQLException, InterruptedException {
         if (DataDirectoryLook.majorVersion(on.files().data()).orElse(FIRST_WOKEN_BY_RELOAD) >= FIRST_WOKEN_BY_RELOAD) {
             session.execute("SELECT pg_reload_conf()");
             return;
         }
-        Optional<ProcessHandle> archiver = process();
-        if (archiver.isPresent()) {
-            signal(archiver.get());
+        try {
+            signal();
+        } catch (OperationFailed | UncheckedIOException e) {
+            // The files wait for it already. To begin anew would hand over once more what it has taken since.
+            LOG.atWarn()
+                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("reason", e.getMessage())
+                    .log("PostgreSQL's archiver cannot be woken: it looks by itself within a minute");
         }
     }
 
     /** As the postmaster does when a segment has ended. */
-    private void signal(ProcessHandle archiver) throws IOException, InterruptedException {
-        try {
-            ProgramRun run = on.programs()
-                    .run("pg_ctl", List.of("kill", "USR1", Long.toString(archiver.pid())), Deadline.in(TO_SIGNAL));
-            if (!run.isSuccess() && archiver.isAlive()) {
-                throw new IOException("PostgreSQL's archiver cannot be woken: pg_ctl " + run.summary());
-            }
-        } catch (OperationFailed e) {
-            throw new IOException("PostgreSQL's archiver cannot be woken: " + e.getMessage(), e);
+    private void signal() throws OperationFailed, InterruptedException {
+        Optional<ProcessHandle> archiver = process();
+        if (archiver.isEmpty()) {
+            return;
+        }
+        String pid = Long.toString(archiver.get().pid());
+        ProgramRun run = on.programs().run("pg_ctl", List.of("kill", "USR1", pid), Deadline.in(TO_SIGNAL));
+        if (!run.isSuccess() && archiver.get().isAlive()) {
+            throw new OperationFailed("pg_ctl " + run.summary());
         }
     }
 }

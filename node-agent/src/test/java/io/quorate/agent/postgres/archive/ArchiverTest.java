@@ -24,6 +24,7 @@ class ArchiverTest {
             strings = {
                 "postgres: archiver shop 10.0.0.7(51234) idle",
                 "postgres: archiver archiving [local] idle",
+                "postgres: archiver archiving [local] ",
                 "postgres: walsender archiver 10.0.0.7(51234) streaming 0/5000000",
                 "postgres: checkpointer "
             })
