@@ -433,7 +433,8 @@
             <argLine>${quorate.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
-              <quorate.fork>${surefire.forkNumber}</quorate.fork>
+              <!-- With one dollar sign Maven would put nothing in its place, before the number is known. -->
+              <quorate.fork>$${surefire.forkNumber}</quorate.fork>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -451,7 +452,7 @@
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <quorate.version>${project.version}</quorate.version>
-              <quorate.fork>${surefire.forkNumber}</quorate.fork>
+              <quorate.fork>$${surefire.forkNumber}</quorate.fork>
             </systemPropertyVariables>
             <environmentVariables>
               <QUORATE_LOCAL_POSTGRESQL>${postgres.version}</QUORATE_LOCAL_POSTGRESQL>

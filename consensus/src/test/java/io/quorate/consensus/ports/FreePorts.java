@@ -20,8 +20,11 @@ public final class FreePorts {
     private static final int PARTS = 4;
     private static final int PART = 5_500;
 
+    /** A number that the build fails to give ends the tests: else all JVMs would share a part, and now and then a port. */
+    private static final int FORK = Integer.parseInt(System.getProperty("quorate.fork", "1"));
+
     /** Linux takes the ports of outgoing connections from 32768 on (ip_local_port_range in ip(7)). */
-    private static final int LOW = 10_000 + Integer.getInteger("quorate.fork", 1) % PARTS * PART;
+    private static final int LOW = 10_000 + FORK % PARTS * PART;
 
     private static final int HIGH = LOW + PART;
 

@@ -1,6 +1,8 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.quorate.agent.fencing.Guard;
 import io.quorate.agent.observation.ServerProcess;
@@ -242,7 +244,11 @@ class AdoptionIT {
     }
 
     private void startByHand() {
-        run("pg_ctl", "start", "-w", "-D", data(), "-l", home() + "/by-hand.log");
+        Path log = Path.of(home(), "by-hand.log");
+        if (!a.byHand("pg_ctl", "start", "-w", "-D", data(), "-l", log.toString())
+                .isSuccess()) {
+            fail("PostgreSQL does not start: " + contentOf(log.toFile()));
+        }
     }
 
     private void stopByHand() {
