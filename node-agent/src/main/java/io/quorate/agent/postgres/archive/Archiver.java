@@ -74,10 +74,10 @@ public final class Archiver {
         if (archiver.isEmpty()) {
             return;
         }
-        String pid = Long.toString(archiver.get().pid());
-        ProgramRun run = on.programs().run("pg_ctl", List.of("kill", "USR1", pid), Deadline.in(TO_SIGNAL));
+        String command = "kill -USR1 " + archiver.get().pid();
+        ProgramRun run = on.programs().other(List.of("/bin/sh", "-c", command), Deadline.in(TO_SIGNAL), line -> {});
         if (!run.isSuccess() && archiver.get().isAlive()) {
-            throw new OperationFailed("pg_ctl " + run.summary());
+            throw new OperationFailed(command + " " + run.summary());
         }
     }
 }
