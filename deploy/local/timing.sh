@@ -15,6 +15,7 @@ note_modules() {
     local line
     # Whoever interrupts everything wants to see how it ends.
     trap '' HUP INT TERM
+    : >"$notes.reading"
     while IFS= read -r line || [[ $line ]]; do
         printf '%s\n' "$line"
         [[ ! $line =~ $module_header ]] || begin_step "${BASH_REMATCH[1]}"
@@ -27,6 +28,9 @@ timed_maven() {
     begin_step Maven
     exec {output}> >(note_modules)
     reader=$!
+    # Until it says so, a signal would end it.
+    while [[ ! -e $notes.reading ]] && kill -0 "$reader" 2>/dev/null; do sleep 0.01; done
+    rm -f "$notes.reading"
     attend mvn "$@" >&"$output" || code=$?
     exec {output}>&-
     # It ends with what it reads.
@@ -38,7 +42,7 @@ timed_maven() {
 tell_times() {
     if [[ $notes ]]; then
         "$JAVA_HOME/bin/java" "$timing_report" "$project_root" "$notes" || say "cannot tell where the time went: see above"
-        rm -f "$notes"
+        rm -f "$notes" "$notes.reading"
         notes=''
     fi
 }

@@ -112,6 +112,8 @@ class TimingReportTest {
                         project_root=$2
                         stop_engine_at_end
                         trap 'set +e; stop_engine; tell_times' EXIT
+                        # As on a busy machine: what reads Maven's output is late in guarding itself against signals.
+                        trap() { [[ $1 ]] || sleep 0.5; builtin trap "$@"; }
                         timed_maven verify
                         """, "verify", MODULE.toString(), folder.toString()));
     }
