@@ -3,6 +3,7 @@ package io.quorate.client.pool;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +21,8 @@ final class ResumeGuard {
     /** A service manager tells all processes of a service to end, and then this one is needed. */
     private static final String SCRIPT = """
             trap '' HUP INT TERM
+            echo
+            exec >/dev/null
             seconds=$1
             shift
             [ "$(timeout -s KILL "$seconds" head -n 1)" = dismissed ] || exec "$@"
@@ -39,10 +42,17 @@ final class ResumeGuard {
         words.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx32m"));
         words.addAll(List.of("-cp", classPath(System.getProperty("java.class.path", "")), ResumeMain.class.getName()));
         words.addAll(List.of(socket.toString(), command));
-        return new ResumeGuard(new ProcessBuilder(words)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+        Process shell = new ProcessBuilder(words)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start());
+                .start();
+        // Until it has spoken, such a signal would end it too.
+        try (InputStream said = shell.getInputStream()) {
+            if (said.read() < 0) {
+                shell.getOutputStream().close();
+                throw new IOException("the shell that would resume PgBouncer has ended at its start");
+            }
+        }
+        return new ResumeGuard(shell);
     }
 
     /** The jars of one directory by a pattern: an upgrade gives them other names while this process goes on. */
@@ -53,6 +63,10 @@ final class ResumeGuard {
         return directories.size() == 1 && !directories.contains("")
                 ? directories.iterator().next() + "*"
                 : own;
+    }
+
+    long pid() {
+        return shell.pid();
     }
 
     /** The pause is over. */

@@ -1,0 +1,27 @@
+package io.quorate.client.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.io.TempDir;
+
+class ResumeGuardTest {
+    /** HUP, INT and TERM in the kernel's mask. */
+    private static final long POLITE_SIGNALS = 1 | 1 << 1 | 1 << 14;
+
+    @RepeatedTest(20)
+    void a_guard_that_is_started_outlives_the_signals_that_end_a_service(@TempDir Path folder) throws IOException {
+        ResumeGuard guard = ResumeGuard.start(folder.resolve("socket"), "RESUME", Duration.ofMinutes(1));
+        try {
+            String status = Files.readString(Path.of("/proc/" + guard.pid() + "/status"));
+            String ignored = status.replaceFirst("(?s).*\nSigIgn:\\s*(\\p{XDigit}+)\n.*", "$1");
+            assertThat(Long.parseUnsignedLong(ignored, 16) & POLITE_SIGNALS).isEqualTo(POLITE_SIGNALS);
+        } finally {
+            guard.dismiss();
+        }
+    }
+}
