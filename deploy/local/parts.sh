@@ -4,19 +4,27 @@
 passed_parts=$project_root/target/passed-parts.txt
 outcomes=()
 worst_code=0
+chosen_parts=() is_any_chosen=''
 # Beside the one that is installed, which every change meets.
 postgresql_versions=(13 16 17 18)
+# A test that fails has only its own part repeated.
+initials_of_slow_tests=(A B-E F-K L-Q R S-Z)
 # By their paths: node-agent has tests with the same names.
 on_real_nodes=$(printf ',io/quorate/deploy/cluster/%s' SettingsIT RejoinIT RollingRestartIT AdoptionIT)
 
 # Each part is a name and arguments for Maven. Those that find most come first.
 run_parts() {
     local config commit version left_out only=(-am -Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
+    local initials slow=(-Pslow -DexcludedGroups=endurance -Dexcluded.integration-tests=endurance)
     commit=$(tested_commit) || say "this checkout is not the same as a commit: no part is kept in mind"
     [[ $commit && ! $again ]] || rm -f "$passed_parts" "$project_root"/target/endurance-*.txt
 
     part "every change" "${container_tests[@]}"
-    part "slow tests" -Pslow -DexcludedGroups=endurance
+    part "slow tests without real nodes" "${slow[@]}" -Dfailsafe.failIfNoSpecifiedTests=false -Dit.test='*IT,!io/quorate/deploy/**/*'
+    for initials in "${initials_of_slow_tests[@]}"; do
+        part "slow tests on real nodes, $initials" "${slow[@]}" -pl deploy "${only[@]}" \
+            -Dit.test="%regex[io/quorate/deploy/(.*/)?[$initials][^/]*IT[.]class]"
+    done
     if ((${#container_tests[@]} > 0)); then
         part "slow tests in containers" "${container_tests[@]}" -pl chaos-tests "${only[@]}" \
             '-Dchaos.groups=chaos-smoke & slow' -DexcludedGroups=nothing
@@ -69,6 +77,11 @@ pgbackrest_knows() {
 part() {
     local name=$1 begun=$SECONDS code=0
     shift
+    if ! is_chosen "$name"; then
+        outcomes+=("not chosen     $name")
+        return
+    fi
+    is_any_chosen=yes
     if has_passed "$@"; then
         say "$name: has passed on this very commit, and is not repeated"
         outcomes+=("passed before  $name")
@@ -88,9 +101,18 @@ part() {
     fi
 }
 
+is_chosen() {
+    local text
+    for text in "${chosen_parts[@]}"; do
+        [[ $1 != *"$text"* ]] || return 0
+    done
+    ((${#chosen_parts[@]} == 0))
+}
+
 tell_parts() {
     printf '\nThe parts of everything:\n'
     printf '  %s\n' "${outcomes[@]}"
+    [[ $is_any_chosen ]] || refuse --part "${chosen_parts[*]}" "a piece of a name in this list"
     ((worst_code == 0)) || say "the same call repeats what has failed"
     return "$worst_code"
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Which parts {@code verify --all} runs; Maven, git and what they look at are stand-ins. */
 class VerifyPartsTest {
     /** With one larger model. */
-    private static final int PARTS = 18;
+    private static final int PARTS = 24;
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -93,6 +93,38 @@ class VerifyPartsTest {
     }
 
     @Test
+    void chosen_parts_run_alone_and_count_for_the_whole() throws IOException {
+        CommandRun chosen = runAll("chosen_parts=('PostgreSQL 17' overhead)");
+        assertThat(chosen.exitCode()).isZero();
+        assertThat(chosen.output()).contains("not chosen     every change", "passed         overhead");
+        assertThat(ran()).hasSize(3);
+
+        assertThat(runAll("").exitCode()).isZero();
+        assertThat(ran()).hasSize(PARTS - 3);
+    }
+
+    @Test
+    void a_choice_of_no_part_is_refused_with_their_names() throws IOException {
+        CommandRun run = runAll("chosen_parts=('*')");
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.output())
+                .contains("not chosen     overhead", "--part is '*'; allowed: a piece of a name in this list");
+        assertThat(ran()).isEmpty();
+    }
+
+    @Test
+    void a_slow_test_on_real_nodes_is_in_one_part_whatever_its_name() throws IOException {
+        runAll("chosen_parts=('slow tests on real nodes')");
+        List<String> patterns = ran().stream()
+                .map(line -> line.replaceFirst(".*%regex\\[(\\S+)] .*", "$1"))
+                .toList();
+        for (char initial = 'A'; initial <= 'Z'; initial++) {
+            String test = "io/quorate/deploy/cluster/" + initial + "nyOtherIT.class";
+            assertThat(patterns).as(test).filteredOn(test::matches).hasSize(1);
+        }
+    }
+
+    @Test
     void an_interrupted_run_goes_on_where_it_was() throws IOException {
         CommandRun interrupted = runAll("echo 143 >fails");
         assertThat(interrupted.exitCode()).isEqualTo(143);
@@ -108,8 +140,9 @@ class VerifyPartsTest {
             delimiter = '|',
             value = {
                 "--again     | verify: --again is 'without --all'; allowed: together with --all",
-                "--al        | verify: ARGUMENT is '--al'; allowed: --all, --again, --help, or what Maven takes",
-                "--offlin=no | verify: ARGUMENT is '--offlin=no'; allowed: --all, --again, --help, or what Maven takes"
+                "--part=slow | verify: --part is 'without --all'; allowed: together with --all",
+                "--al        | verify: ARGUMENT is '--al'; allowed: --all, --again, --part=TEXT, --help, or what",
+                "--offlin=no | verify: ARGUMENT is '--offlin=no'; allowed: --all, --again, --part=TEXT, --help, or what"
             })
     void a_wrong_option_is_refused_with_what_is_allowed(String option, String answer) throws IOException {
         Path mvn = Files.writeString(folder.resolve("mvn"), "#!/bin/sh\necho ' -o,--offline    Work offline'\n");
