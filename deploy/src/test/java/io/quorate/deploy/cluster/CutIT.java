@@ -134,7 +134,10 @@ class CutIT {
         }
     }
 
-    /** TCP would try again 51 s after the cut. Nobody leads meanwhile, so every connection of Raft has something to send. */
+    /**
+     * TCP would try again 51 s after the cut. Nobody leads meanwhile, so every connection of Raft has something to send. A failover may
+     * follow, and then a rewind, whose time says nothing about connections: a node is back when it has begun one.
+     */
     @Test
     void nodes_that_were_all_cut_off_from_each_other_for_long_are_a_cluster_soon_after() throws SQLException {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
@@ -145,11 +148,13 @@ class CutIT {
 
             long healed = momentAfter(cluster.network::heal);
             awaitRowsBegunAfter(healed, load);
+            cluster.await("all are back", Incident.STREAMS, this::areAllBack);
+            Duration back = Duration.ofNanos(System.nanoTime() - healed);
             cluster.awaitWhole();
             Duration whole = Duration.ofNanos(System.nanoTime() - healed);
 
             report("all cut off for " + LONG_CUT.toSeconds() + " s", load, null, whole);
-            assertThat(whole).as(cluster::describe).isLessThan(AFTER_LONG_CUT);
+            assertThat(back).as(cluster::describe).isLessThan(AFTER_LONG_CUT);
         }
     }
 
@@ -165,6 +170,14 @@ class CutIT {
             await_a_whole_one();
         }
         assertThat(before.coordinator()).as("leader of Raft").isNotEqualTo(primary);
+    }
+
+    private boolean areAllBack(ClusterStatus now) {
+        return now.isQuorum()
+                && now.primary().isPresent()
+                && cluster.namesBut(now.primary().orElseThrow()).stream()
+                        .allMatch(
+                                name -> now.isStreaming(name) || now.state(name).equals("rewinding"));
     }
 
     private static boolean isOutOfReach(ClusterStatus now, String node) {
