@@ -134,7 +134,10 @@ class PgBouncerIT {
                 assertThatThrownBy(endless::commit).isInstanceOf(SQLException.class);
             }
             pool.awaitServer(awaitSuccessor(incident));
-            assertThat(ask(cluster, "events").stdout()).contains("its transactions did not end within 1000 ms");
+            cluster.awaitThat(
+                    "the former primary has told of the drain",
+                    Incident.STREAMS,
+                    () -> ask(cluster, "events").stdout().contains("its transactions did not end within 1000 ms"));
         }
     }
 
