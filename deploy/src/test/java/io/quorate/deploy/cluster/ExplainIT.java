@@ -50,10 +50,17 @@ class ExplainIT {
         incident.start(second);
         cluster.awaitWhole(Incident.STREAMS);
 
+        long epoch = incident.before().epoch();
+        cluster.awaitThat(
+                "the last rejoin is told",
+                Incident.STREAMS,
+                () -> events(cluster).stream()
+                        .anyMatch(event ->
+                                isRejoin(event, second) && event.path("epoch").asLong() == epoch + 2));
+
         List<JsonNode> events = events(cluster).stream()
                 .filter(event -> event.path("number").asLong() > before)
                 .toList();
-        long epoch = incident.before().epoch();
         assertTold(events, "failover", epoch, "", event -> isGrant(event, epoch + 1, second));
         assertTold(events, "switchover", epoch + 1, "@", event -> isGrant(event, epoch + 2, first));
         assertTold(events, "refusal", epoch + 2, "@", event -> says(event, "refuses a switchover"));
