@@ -4,8 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
-import java.io.OutputStream;
-import java.io.OutputStreamWriter;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.util.Map;
 import java.util.Optional;
@@ -24,9 +23,9 @@ public record Shell(
                 System.getenv());
     }
 
-    /** JSON is UTF-8 whatever the locale. */
-    private static PrintWriter writer(OutputStream stream) {
-        return new PrintWriter(new OutputStreamWriter(stream, UTF_8), true);
+    /** JSON is UTF-8 whatever the locale. The stream keeps its errors to itself: only a writer that is given it directly asks for them. */
+    private static PrintWriter writer(PrintStream stream) {
+        return new PrintWriter(stream, true, UTF_8);
     }
 
     /** Colours only on a terminal that can show them, and not where NO_COLOR is set (no-color.org). */
