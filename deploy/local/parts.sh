@@ -4,7 +4,7 @@
 passed_parts=$project_root/target/passed-parts.txt
 outcomes=()
 worst_code=0
-chosen_parts=() is_any_chosen=''
+chosen_parts=() names_of_parts=()
 # Beside the one that is installed, which every change meets.
 postgresql_versions=(13 16 17 18)
 # A test that fails has only its own part repeated.
@@ -12,12 +12,22 @@ initials_of_slow_tests=(A B-E F-K L-Q R S-Z)
 # By their paths: node-agent has tests with the same names.
 on_real_nodes=$(printf ',io/quorate/deploy/cluster/%s' SettingsIT RejoinIT RollingRestartIT AdoptionIT)
 
-# Each part is a name and arguments for Maven. Those that find most come first.
 run_parts() {
-    local config commit version left_out only=(-am -Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
-    local initials slow=(-Pslow -DexcludedGroups=endurance -Dexcluded.integration-tests=endurance)
+    local commit
     commit=$(tested_commit) || say "this checkout is not the same as a commit: no part is kept in mind"
+    only_names=yes all_parts
+    require_known_parts
     [[ $commit && ! $again ]] || rm -f "$passed_parts" "$project_root"/target/endurance-*.txt
+    # A record would have this run go on after the lives that the last one has convicted.
+    rm -f "$project_root/target/simulated-lives.tsv" "$project_root/target/simulated-eager-lives.tsv"
+    all_parts
+    tell_parts
+}
+
+# Each part is a name and arguments for Maven. Those that find most come first.
+all_parts() {
+    local config version left_out only=(-am -Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
+    local initials slow=(-Pslow -DexcludedGroups=endurance -Dexcluded.integration-tests=endurance)
 
     part "every change" "${container_tests[@]}"
     part "slow tests without real nodes" "${slow[@]}" -Dfailsafe.failIfNoSpecifiedTests=false -Dit.test='*IT,!io/quorate/deploy/**/*'
@@ -34,7 +44,7 @@ run_parts() {
     for version in "${postgresql_versions[@]}"; do
         left_out=''
         if ! pgbackrest_knows "$version"; then
-            say "$(pgbackrest version) does not know PostgreSQL $version: backups are not tested with it"
+            [[ ${only_names-} ]] || say "$(pgbackrest version) does not know PostgreSQL $version: backups are not tested with it"
             left_out=',!ServerBackupsIT'
         fi
         part "servers of PostgreSQL $version" -pl node-agent "${only[@]}" -Dexcluded.integration-tests=slow \
@@ -49,8 +59,6 @@ run_parts() {
         part "the model with $config" -pl consensus "${only[@]}" -Dit.test='ProtocolModelIT#the_protocol*' \
             -Dmodel.config="$config" -Dmodel.minutes=120 -Dmodel.heap=4g
     done
-    # Its record would have the next run go on after the lives that it has convicted.
-    rm -f "$project_root/target/simulated-lives.tsv" "$project_root/target/simulated-eager-lives.tsv"
     part "simulated lives" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT -Dsimulation.minutes=20 \
         -Dsimulation.record="$project_root/target/simulated-lives.tsv"
     part "simulated lives with eager failover" -Pcomputing -pl node-agent "${only[@]}" -Dit.test=SimulationRangesIT \
@@ -60,7 +68,6 @@ run_parts() {
     part "a round of the benchmark" -pl deploy "${only[@]}" -Dit.test=BenchmarkIT -Dbenchmark.rounds=1 \
         -Dbenchmark.output="$project_root/target"
     part "overhead" -Pendurance -pl deploy "${only[@]}" -Dit.test=OverheadIT
-    tell_parts
 }
 
 # Debian 12 has 2.45. The versions are those of deploy/docs/backup-repositories.md.
@@ -79,11 +86,14 @@ pgbackrest_knows() {
 part() {
     local name=$1 begun=$SECONDS code=0
     shift
+    if [[ ${only_names-} ]]; then
+        names_of_parts+=("$name")
+        return
+    fi
     if ! is_chosen "$name"; then
         outcomes+=("not chosen     $name")
         return
     fi
-    is_any_chosen=yes
     if has_passed "$@"; then
         say "$name: has passed on this very commit, and is not repeated"
         outcomes+=("passed before  $name")
@@ -103,6 +113,18 @@ part() {
     fi
 }
 
+# Before any part runs: a mistyped text beside a right one would pass for a verdict on both.
+require_known_parts() {
+    local text name
+    for text in "${chosen_parts[@]}"; do
+        for name in "${names_of_parts[@]}"; do
+            [[ $name != *"$text"* ]] || continue 2
+        done
+        printf '  %s\n' "${names_of_parts[@]}" >&2
+        refuse --part "$text" "a piece of a name in this list"
+    done
+}
+
 is_chosen() {
     local text
     for text in "${chosen_parts[@]}"; do
@@ -114,7 +136,6 @@ is_chosen() {
 tell_parts() {
     printf '\nThe parts of everything:\n'
     printf '  %s\n' "${outcomes[@]}"
-    [[ $is_any_chosen ]] || refuse --part "${chosen_parts[*]}" "a piece of a name in this list"
     ((worst_code == 0)) || say "the same call repeats what has failed"
     return "$worst_code"
 }

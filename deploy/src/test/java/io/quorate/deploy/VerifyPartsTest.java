@@ -105,11 +105,11 @@ class VerifyPartsTest {
     }
 
     @Test
-    void a_choice_of_no_part_is_refused_with_their_names() throws IOException {
-        CommandRun run = runAll("chosen_parts=('*')");
+    void a_text_that_is_in_no_name_is_refused_before_any_part_runs() throws IOException {
+        CommandRun run = runAll("chosen_parts=(overhead '*')");
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.output())
-                .contains("not chosen     overhead", "--part is '*'; allowed: a piece of a name in this list");
+                .contains("  the cost of the page\n", "--part is '*'; allowed: a piece of a name in this list");
         assertThat(ran()).isEmpty();
     }
 
