@@ -307,7 +307,10 @@ class ArchiveSuccessionIT {
         assertThat(isWholeIn(5, fed)).as("the archive is taken for whole").isFalse();
 
         Files.delete(failing);
-        b.execute("SELECT pg_reload_conf()");
+        // The end of a segment wakes the archiver. A reload does not in PostgreSQL 13, which would try again after a
+        // minute.
+        b.execute("INSERT INTO t VALUES (0)");
+        b.execute("SELECT pg_switch_wal()");
         awaitBeside(fed, () -> isWholeIn(5, fed));
         assertThat(files(archive)).contains(lost);
         assertThat(b.server().problems()).noneMatch(problem -> problem.contains(lost));
