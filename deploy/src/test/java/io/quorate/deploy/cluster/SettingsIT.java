@@ -70,7 +70,7 @@ class SettingsIT {
                     first + " has as much again as the new primary",
                     LocalCluster.STANDS,
                     () -> pendingRestarts(cluster).equals(List.of("100 60", "100 60", "100 60")));
-            // For that its agent may have started it anew: until it counts again, writes cannot do without the other standby.
+            // That may have taken a restart. Until it counts again, writes cannot do without the other standby.
             cluster.awaitWhole(LocalCluster.STANDS);
 
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
