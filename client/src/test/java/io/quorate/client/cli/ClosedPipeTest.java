@@ -10,6 +10,7 @@ import io.quorate.proto.v1.ClusterHistory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +34,8 @@ class ClosedPipeTest {
                             "--endpoints=" + agent.endpoint())
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
+            // No time limit of a test interrupts the reading of a pipe.
+            CompletableFuture.delayedExecutor(2, TimeUnit.MINUTES).execute(watch::destroyForcibly);
             try {
                 try (InputStream shown = watch.getInputStream()) {
                     assertThat(shown.read()).as("the first byte").isPositive();
