@@ -227,4 +227,11 @@ public record ClusterState(
     public WalHistory walHistory() {
         return new WalHistory(history, lastTimeline, unreported, isRecordLost());
     }
+
+    /** {@link WalHistory#relationTo}, for every turn of an agent: the history, which may be long, is read only where it has a say. */
+    public WalHistory.Relation relationTo(Timeline tip, WalPosition position) {
+        return position.timeline().equals(tip)
+                ? WalHistory.Relation.IN_LINE
+                : walHistory().relationTo(tip, position);
+    }
 }

@@ -38,7 +38,7 @@ public enum Fact {
             Scope.OTHER_NODES_DOWN,
             "it ended at each of its last starts because of its data",
             (view, sync) -> view.memory().isDataUnusable() && view.server().process() == ServerProcess.DOWN),
-    /** If the lease ended now, it would go to a standby that streamed from here. */
+    /** The server is down, and if the lease ended now, it would go to a standby that streamed from here. */
     CAN_HAND_OVER(Scope.HOLDER, "a standby could take over", (view, sync) -> FactReadings.canHandOver(view)),
     /**
      * As holder of the live epoch this node failed to become, or to stay, primary, or its data directory is not the one that it was chosen

@@ -7,6 +7,7 @@ import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.ServerProcess;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.Promises;
 import io.quorate.consensus.model.Durability;
@@ -117,9 +118,13 @@ final class FactReadings {
 
     /**
      * This agent saw its own server serve, and if the lease ended now, it would go to a standby that streamed from it. In an epoch that is
-     * not established no client was let in: its holder rather starts again.
+     * not established no client was let in: its holder rather starts again. The answer takes a whole election in thought, and decides nothing
+     * while the server runs.
      */
     static boolean canHandOver(NodeView view) {
+        if (view.server().process() != ServerProcess.DOWN) {
+            return false;
+        }
         Optional<Epoch> own = view.state()
                 .lease()
                 .filter(lease -> lease.holder().equals(view.self()))

@@ -85,7 +85,7 @@ final class LineageReading {
             return Optional.empty();
         }
         Timeline tip = view.state().primary().map(Promotion::timeline).orElseThrow();
-        return Optional.of(view.state().walHistory().relationTo(tip, position.get()));
+        return Optional.of(view.state().relationTo(tip, position.get()));
     }
 
     private static Optional<UpstreamAnswer> answer(NodeView view) {

@@ -83,11 +83,7 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
                 || primary().filter(node::equals).isPresent()) {
             return Optional.empty();
         }
-        Timeline tip = ahead.get().timeline();
-        // Asked for in every turn: the history, which may be long, is read only where it has a say.
-        boolean isInLine = behind.get().timeline().equals(tip)
-                || state.walHistory().relationTo(tip, behind.get()) == WalHistory.Relation.IN_LINE;
-        if (!isInLine) {
+        if (state.relationTo(ahead.get().timeline(), behind.get()) != WalHistory.Relation.IN_LINE) {
             return Optional.empty();
         }
         return Optional.of(ahead.get().lsn().bytesSince(behind.get().lsn()));

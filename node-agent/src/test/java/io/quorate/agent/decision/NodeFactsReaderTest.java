@@ -230,6 +230,15 @@ class NodeFactsReaderTest {
     }
 
     @Test
+    void who_could_take_over_is_asked_only_when_the_server_is_down() {
+        SeenStatus standby = fresh(Observations.standby(ClusterStates.NODE_B));
+
+        assertThat(ServerProcess.values())
+                .filteredOn(process -> canHandOver(process, ClusterStates.healthy(), standby))
+                .containsExactly(ServerProcess.DOWN);
+    }
+
+    @Test
     void a_primary_whose_server_died_comes_back_rather_than_hand_over_to_a_node_that_is_to_leave() {
         ClusterState leaving = ClusterStateMachine.apply(
                         ONLY_B,
@@ -287,9 +296,14 @@ class NodeFactsReaderTest {
     }
 
     private static boolean canHandOver(ClusterState state, SeenStatus... others) {
+        return canHandOver(ServerProcess.DOWN, state, others);
+    }
+
+    private static boolean canHandOver(ServerProcess process, ClusterState state, SeenStatus... others) {
         NodeMemory served = new LoopPast().served(ClusterStates.EPOCH).remembered();
-        return read(SELF, state, Optional.of(ClusterStates.incarnation(SELF)), served, others)
-                .is(Fact.CAN_HAND_OVER);
+        ServerObservation seen =
+                seen(process, ClusterStates.TIMELINE, false, Optional.of(ClusterStates.incarnation(SELF)));
+        return read(SELF, state, seen, served, others).is(Fact.CAN_HAND_OVER);
     }
 
     private static SeenStatus fresh(NodeStatus status) {
@@ -352,7 +366,11 @@ class NodeFactsReaderTest {
             Optional<Incarnation> life,
             NodeMemory memory,
             SeenStatus... others) {
-        ServerObservation seen = seen(ServerProcess.IN_RECOVERY, timeline, false, life);
+        return read(self, state, seen(ServerProcess.IN_RECOVERY, timeline, false, life), memory, others);
+    }
+
+    private static NodeFacts read(
+            NodeId self, ClusterState state, ServerObservation seen, NodeMemory memory, SeenStatus... others) {
         NodeView view = new NodeView(
                 self,
                 state,

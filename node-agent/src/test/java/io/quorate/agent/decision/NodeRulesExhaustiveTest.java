@@ -170,9 +170,13 @@ class NodeRulesExhaustiveTest {
 
     /** The same, if the server let the agent in. */
     private static NodeFacts asSeen(NodeFacts facts) {
+        return changed(facts, Server.PRIMARY, facts.others());
+    }
+
+    private static NodeFacts changed(NodeFacts facts, Server server, FactSet others) {
         return new NodeFacts(
                 facts.standing(),
-                Server.PRIMARY,
+                server,
                 facts.guard(),
                 facts.renewal(),
                 facts.work(),
@@ -180,7 +184,7 @@ class NodeRulesExhaustiveTest {
                 facts.receiver(),
                 facts.lineage(),
                 facts.order(),
-                facts.others());
+                others);
     }
 
     @Test
@@ -197,6 +201,18 @@ class NodeRulesExhaustiveTest {
     void a_primary_that_gets_nothing_onto_its_disk_is_not_renewed_whatever_goes_on() {
         everywhere((facts, action) -> facts.server() != Server.STALLED
                 || (action != NodeAction.RENEW && action != NodeAction.RENEW_TO_RESUME));
+    }
+
+    /** It is read only then. */
+    @Test
+    void that_a_standby_could_take_over_decides_nothing_unless_the_server_is_down() {
+        everywhere((facts, action) -> {
+            if (facts.server() == Server.DOWN || !facts.is(Fact.CAN_HAND_OVER)) {
+                return true;
+            }
+            NodeFacts without = changed(facts, facts.server(), facts.others().with(Fact.CAN_HAND_OVER, false));
+            return NodeRules.decide(without).action() == action;
+        });
     }
 
     @Test
