@@ -34,7 +34,7 @@ final class Network {
     }
 
     boolean isOpen(NodeId from, NodeId to) {
-        return from.equals(to) || !cuts.contains(new Link(from, to));
+        return cuts.isEmpty() || from.equals(to) || !cuts.contains(new Link(from, to));
     }
 
     /** Question and answer get through. */

@@ -56,10 +56,14 @@ final class Overlaps implements Invariant {
 
     /** It may still take writes, which wait. */
     boolean mayGoOn(NodeId node, Epoch epoch) {
-        return ousted.stream()
-                .anyMatch(each -> each.node().equals(node)
-                        && each.epoch().equals(epoch)
-                        && world.events().now() < each.until());
+        for (Ousted each : ousted) {
+            if (world.events().now() < each.until()
+                    && each.node().equals(node)
+                    && each.epoch().equals(epoch)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

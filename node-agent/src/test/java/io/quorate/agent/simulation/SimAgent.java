@@ -25,6 +25,7 @@ final class SimAgent {
     private static final long REPORT = 500 * Dice.MS;
     private static final long LAST_RENEWAL = 1000 * Dice.MS;
     private static final long FENCE_LOOK = 50 * Dice.MS;
+    private static final long NEVER = -1;
     private static final double WATCH_LOOK = 40;
     private static final GuardStopTime GUARD_TRIED =
             new GuardStopTime(LeaseArithmetic.GUARD_STOP_TIME, List.of(Duration.ofMillis(170)), Optional.empty());
@@ -38,6 +39,11 @@ final class SimAgent {
     private final Dice dice;
     private final Map<NodeId, Heard> heard = new HashMap<>();
     private Optional<NodeStatus> status = Optional.empty();
+
+    /** What was heard, as of one moment: a turn asks several times. */
+    private Map<NodeId, SeenStatus> seen = Map.of();
+
+    private long seenAt = NEVER;
     private long lookedAt;
     private boolean isStepDue;
 
@@ -169,6 +175,7 @@ final class SimAgent {
 
     private void hears(NodeStatus told) {
         Heard before = heard.put(told.node(), new Heard(told, host.clock().nanoTime()));
+        seenAt = NEVER;
         if (before == null || !before.status().isAlike(told)) {
             wake();
         }
@@ -186,10 +193,14 @@ final class SimAgent {
 
         @Override
         public Map<NodeId, SeenStatus> others() {
-            Map<NodeId, SeenStatus> seen = new HashMap<>();
             long now = host.clock().nanoTime();
-            heard.forEach((node, said) ->
-                    seen.put(node, new SeenStatus(said.status(), Duration.ofNanos(now - said.nanos()))));
+            if (now != seenAt) {
+                Map<NodeId, SeenStatus> aged = new HashMap<>();
+                heard.forEach((node, said) ->
+                        aged.put(node, new SeenStatus(said.status(), Duration.ofNanos(now - said.nanos()))));
+                seen = Map.copyOf(aged);
+                seenAt = now;
+            }
             return seen;
         }
     }

@@ -7,7 +7,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +24,9 @@ final class World {
     private final RaftGroup raft;
     private final Parts parts;
     private final FoundCluster founding;
-    private final Map<NodeId, Host> hosts = new TreeMap<>();
+    private final List<Host> hosts = new ArrayList<>();
+    private final Map<NodeId, Host> byName = new HashMap<>();
+    private final Map<NodeId, List<SimPostgres>> others = new HashMap<>();
     private final Overlaps overlaps = new Overlaps(this);
     private final Checks check;
     private final Map<NodeId, Long> hangingSince = new TreeMap<>();
@@ -52,8 +54,19 @@ final class World {
         this.founding = new FoundCluster("simulated", members, sort.settings());
         for (Member member : members) {
             double rate = 1 + dice.between(-DRIFT, DRIFT) / 2;
-            hosts.put(member.id(), new Host(member, this, dice.split(), rate));
+            hosts.add(new Host(member, this, dice.split(), rate));
         }
+        for (Host host : hosts) {
+            byName.put(host.id(), host);
+            others.put(host.id(), serversBeside(host));
+        }
+    }
+
+    private List<SimPostgres> serversBeside(Host one) {
+        return hosts.stream()
+                .filter(host -> !host.isWitness() && host != one)
+                .map(Host::postgres)
+                .toList();
     }
 
     Events events() {
@@ -93,12 +106,12 @@ final class World {
         return raft.newest();
     }
 
-    Collection<Host> hosts() {
-        return hosts.values();
+    List<Host> hosts() {
+        return hosts;
     }
 
     Host host(NodeId node) {
-        return Optional.ofNullable(hosts.get(node)).orElseThrow();
+        return Optional.ofNullable(byName.get(node)).orElseThrow();
     }
 
     Optional<SimAgent> agent(NodeId node) {
@@ -106,16 +119,12 @@ final class World {
     }
 
     Optional<SimPostgres> postgres(NodeId node) {
-        return Optional.ofNullable(hosts.get(node)).map(Host::postgres);
+        return Optional.ofNullable(byName.get(node)).map(Host::postgres);
     }
 
     /** The servers of all other nodes that have one. */
     List<SimPostgres> others(NodeId node) {
-        return hosts.values().stream()
-                .filter(host -> !host.isWitness())
-                .map(Host::postgres)
-                .filter(server -> !server.node.equals(node))
-                .toList();
+        return Optional.ofNullable(others.get(node)).orElseThrow();
     }
 
     long nextNumber() {
@@ -173,7 +182,7 @@ final class World {
                 .append(' ')
                 .append(state.pause());
         text.append(' ').append(state.vacancy()).append(' ').append(state.switchover());
-        hosts.values().forEach(host -> text.append("\n  ").append(host));
+        hosts.forEach(host -> text.append("\n  ").append(host));
         return text.toString();
     }
 }
