@@ -7,6 +7,7 @@ import io.quorate.agent.lifetime.ServiceNotices;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.Security;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -31,6 +32,8 @@ public final class AgentMain {
         RATIS_CHANNELS.setLevel(Level.SEVERE);
         // Every node has a key on this curve. Otherwise a key on another one is made for each connection, too.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
+        // Java remembers a name that it could not resolve for 10 s, which is longer than a lease.
+        Security.setProperty("networkaddress.cache.negative.ttl", "1");
         useSmallBuffers();
         ShippedLibraries.use(Path.of(System.getProperty(ShippedLibraries.HOME, ".")));
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);

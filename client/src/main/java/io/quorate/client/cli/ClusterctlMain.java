@@ -9,6 +9,7 @@ import io.quorate.client.cli.invocation.Terminal;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;
+import java.security.Security;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -29,6 +30,8 @@ public final class ClusterctlMain {
 
     /** For the whole process, before its first connection. */
     static void prepare(boolean isTls) {
+        // Else 'follow' and 'wait' would miss a node for 10 s after its name is back.
+        Security.setProperty("networkaddress.cache.negative.ttl", "1");
         HeadStart.forCalls(isTls);
         if (isTls) {
             LeanTls.install();
