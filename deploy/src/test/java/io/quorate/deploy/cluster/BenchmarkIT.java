@@ -144,7 +144,8 @@ class BenchmarkIT {
     /** Nobody asks the cluster anything during the pause. */
     private void pause(LocalCluster cluster, String figure, int round, Consumer<String> fault) throws SQLException {
         Incident incident = Incident.in(cluster, new FigureTable());
-        try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl() + NO_TLS, "benchmark", BETWEEN_ATTEMPTS)) {
+        try (ProcessorUse processors = new ProcessorUse();
+                InsertLoad load = InsertLoad.start(cluster.jdbcUrl() + NO_TLS, "benchmark", BETWEEN_ATTEMPTS)) {
             rest(SETTLE.plus(SHIFT.multipliedBy(round % 7)));
             FailoverSteps steps = new FailoverSteps(cluster);
             fault.accept(incident.primary());
@@ -152,6 +153,10 @@ class BenchmarkIT {
             report.add(
                     figure, Duration.ofNanos(around.get(1).at() - around.get(0).at()));
             steps.between(around.get(0), around.get(1)).forEach((step, took) -> report.add(figure + ": " + step, took));
+            report.add(
+                    figure + ": processors busy",
+                    "%",
+                    processors.percentBusy(around.get(0).at(), around.get(1).at()));
             cluster.run("start", incident.primary());
             Figure unused = incident.report(figure, load, Duration.ZERO);
         }
