@@ -40,7 +40,7 @@ final class NameLookupMain {
 
     private static String address() {
         try {
-            return InetAddress.getByName(NAME).getHostAddress();
+            return InetAddress.getAllByName(NAME)[0].getHostAddress();
         } catch (UnknownHostException e) {
             return "not known";
         }
