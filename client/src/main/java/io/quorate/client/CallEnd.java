@@ -21,6 +21,8 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
     /** How the JDK calls what comes without TLS. */
     private static final String NOT_TLS = "Unsupported or unrecognized SSL message";
 
+    private static final String NOT_KNOWN = "outcome unknown: ";
+
     /** What is said of an agent that took too long; it may be well. */
     static final String LATE = "no answer in time";
 
@@ -72,7 +74,11 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
     /** Why, in one line for people, without the endpoint. */
     String reason() {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            return LATE;
+            // An agent that does not know the outcome says why, under the same code.
+            String said = String.valueOf(status.getDescription());
+            return said.startsWith(NOT_KNOWN)
+                    ? said.substring(NOT_KNOWN.length()).lines().findFirst().orElse(LATE)
+                    : LATE;
         }
         Throwable cause = status.getCause();
         String said = cause == null || isAgentsWord() ? status.getDescription() : textOf(rootOf(cause));

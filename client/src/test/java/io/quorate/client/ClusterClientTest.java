@@ -204,6 +204,18 @@ class ClusterClientTest {
     }
 
     @Test
+    void an_agent_that_does_not_know_the_outcome_is_quoted() {
+        Status told = Status.DEADLINE_EXCEEDED.withDescription("outcome unknown: leadership lost");
+        n1.service()
+                .status(with(Statuses.healthy().build()))
+                .pause(observer -> observer.onError(told.asRuntimeException()));
+
+        Outcome<PauseState> outcome = client(n1.endpoint()).pause("a@b", LONG);
+
+        assertThat(outcome).isEqualTo(new Outcome.Unknown<>(n1.endpoint() + ": leadership lost"));
+    }
+
+    @Test
     void a_connection_that_breaks_under_a_command_leaves_its_outcome_unknown_and_sends_it_nowhere_else() {
         n1.service().status(with(Statuses.healthy().build())).pause(observer -> n1.close());
         n2.service().status(with(Statuses.partial().build())).pause(with(PAUSED));
