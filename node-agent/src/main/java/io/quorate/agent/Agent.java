@@ -156,7 +156,6 @@ public final class Agent implements AutoCloseable {
         ClusterService cluster = opened(new ClusterService(
                 identity(),
                 log,
-                router,
                 board,
                 journal,
                 recoveryCalls(founding, log, loop),

@@ -30,7 +30,7 @@ public sealed interface ProposalOutcome {
         }
     }
 
-    /** Nothing was submitted: this node does not lead. */
+    /** Nothing was submitted: this node does not lead, or is handing that over. */
     record NotLeader(Optional<NodeId> leader) implements ProposalOutcome {
         @Override
         public <R> R accept(Handler<R> handler) {

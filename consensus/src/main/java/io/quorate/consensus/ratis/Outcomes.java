@@ -6,11 +6,13 @@ import io.quorate.consensus.log.ProposalOutcome;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What Ratis says about a command that was submitted, in the port's words. Only a reply that the replica wrote is an answer;
- * everything else leaves the outcome open, a refusal by a server that no longer leads included: its entry may still commit.
+ * everything else leaves the outcome open, a refusal by a server that no longer leads included: its entry may still commit. The one
+ * exception is a leader that is handing its leadership over: it refuses before it appends (RaftServerImpl.checkLeaderState).
  */
 final class Outcomes {
     private Outcomes() {}
@@ -21,6 +23,9 @@ final class Outcomes {
         }
         if (reply == null) {
             return new ProposalOutcome.Unknown("Ratis gave no reply");
+        }
+        if (reply.getException() instanceof LeaderSteppingDownException) {
+            return new ProposalOutcome.NotLeader(Optional.empty());
         }
         if (!reply.isSuccess()) {
             Throwable exception = reply.getException();

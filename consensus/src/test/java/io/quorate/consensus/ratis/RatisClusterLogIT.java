@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos;
@@ -148,6 +149,26 @@ class RatisClusterLogIT {
                     .isFalse();
             nodes.apply(RENEWAL);
         }
+    }
+
+    @Test
+    void what_is_refused_while_leadership_moves_is_known_not_to_be_in_the_log() throws Exception {
+        NodeId leader = nodes.awaitLeader();
+        NodeId next = nodes.other(leader);
+        nodes.isolate(next);
+        // One that lags is waited for.
+        nodes.apply(RENEWAL);
+        CompletableFuture<Boolean> move = nodes.log(leader).transferLeadership(next, DEADLINE);
+
+        ProposalOutcome outcome = nodes.log(leader)
+                .propose(new ClusterCommand.PauseCluster("anna"), DEADLINE)
+                .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+
+        assertThat(outcome).isEqualTo(new ProposalOutcome.NotLeader(Optional.empty()));
+        assertThat(move.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
+        nodes.heal();
+        nodes.awaitEqualStates(nodes.apply(RENEWAL));
+        assertThat(nodes.log(leader).applied().state().pause().holdsDecisions()).isFalse();
     }
 
     @Test

@@ -9,7 +9,6 @@ import io.quorate.agent.peer.StatusBoard;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.ClusterLog;
-import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.AddMemberReply;
@@ -91,7 +90,6 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     private final StatusAnswer answers;
 
     /**
-     * @param proposals takes an operator's commands to the log
      * @param journal told what operators had done
      * @param orders takes to the loop what is asked of this node's PostgreSQL
      * @param trials has the nodes' servers try settings
@@ -101,7 +99,6 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     public ClusterService(
             ApiIdentity identity,
             ClusterLog log,
-            Proposals proposals,
             StatusBoard board,
             Journal journal,
             RecoveryCalls recoveryCalls,
@@ -115,7 +112,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                 identity,
                 board,
                 new ClusterViews(identity.node(), log, board, statusInterval, nanoTime),
-                new OperatorCommands(log, proposals, journal),
+                new OperatorCommands(log, journal),
                 recoveryCalls,
                 checkCalls,
                 orders,

@@ -18,7 +18,6 @@ import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;
 import io.quorate.consensus.log.ProposalOutcome;
-import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Member;
@@ -34,12 +33,10 @@ final class OperatorCommands {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
 
     private final ClusterLog log;
-    private final Proposals proposals;
     private final Journal journal;
 
-    OperatorCommands(ClusterLog log, Proposals proposals, Journal journal) {
+    OperatorCommands(ClusterLog log, Journal journal) {
         this.log = log;
-        this.proposals = proposals;
         this.journal = journal;
     }
 
@@ -63,11 +60,13 @@ final class OperatorCommands {
         return log.propose(new ClusterCommand.Observe(), CONFIRMATION_DEADLINE).thenApply(ProposalOutcome::isApplied);
     }
 
-    /** Completes with what the reply says of the state once the command is applied, else with the refusal. */
+    /**
+     * Completes with what the reply says of the state once the command is applied, else with the refusal. The command is never passed on to another
+     * leader: this node's state would not show it yet. The caller is sent there instead.
+     */
     <T> CompletableFuture<T> apply(ClusterCommand command, Function<ClusterState, T> reply) {
         requireCoordinator();
-        return proposals
-                .propose(command, DEADLINE)
+        return log.propose(command, DEADLINE)
                 .whenComplete((outcome, unused) -> note(command, outcome))
                 .thenApply(outcome ->
                         outcome.<Supplier<T>>accept(new Reading<>(reply)).get());

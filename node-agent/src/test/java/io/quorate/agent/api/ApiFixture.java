@@ -74,7 +74,7 @@ final class ApiFixture implements AutoCloseable {
                 new ApiIdentity("orders", self, "0.1.0"),
                 board,
                 views,
-                new OperatorCommands(log, log::propose, notes::add),
+                new OperatorCommands(log, notes::add),
                 recovery.apply(log),
                 withoutServer(self, log),
                 this::take,

@@ -146,7 +146,6 @@ final class ThreeAgentsTest {
             ClusterService service = new ClusterService(
                     new ApiIdentity("orders", node, "0.1.0"),
                     log,
-                    router,
                     board,
                     Journal.NONE,
                     ApiFixture.withoutRecovery(node, log),
