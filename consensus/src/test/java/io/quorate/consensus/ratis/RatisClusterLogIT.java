@@ -24,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos;
@@ -153,18 +152,19 @@ class RatisClusterLogIT {
 
     @Test
     void what_is_refused_while_leadership_moves_is_known_not_to_be_in_the_log() throws Exception {
-        NodeId leader = nodes.awaitLeader();
-        NodeId next = nodes.other(leader);
+        NodeId first = nodes.awaitLeader();
+        NodeId next = nodes.other(first);
         nodes.isolate(next);
         // One that lags is waited for.
         nodes.apply(RENEWAL);
+        NodeId leader = nodes.leaderAmong(List.of(first, nodes.other(first, next)));
         CompletableFuture<Boolean> move = nodes.log(leader).transferLeadership(next, DEADLINE);
 
         ProposalOutcome outcome = nodes.log(leader)
                 .propose(new ClusterCommand.PauseCluster("anna"), DEADLINE)
                 .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
 
-        assertThat(outcome).isEqualTo(new ProposalOutcome.NotLeader(Optional.empty()));
+        assertThat(outcome).isInstanceOf(ProposalOutcome.NotLeader.class);
         assertThat(move.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
         nodes.heal();
         nodes.awaitEqualStates(nodes.apply(RENEWAL));

@@ -202,12 +202,7 @@ final class MemberCalls {
     }
 
     private CompletableFuture<ClusterState> confirmed() {
-        return commands.confirm().thenApply(isConfirmed -> {
-            if (!isConfirmed) {
-                throw Refusals.unknown("no majority has confirmed that this node still coordinates");
-            }
-            return views.now().state();
-        });
+        return commands.requireConfirmed().thenApply(unused -> views.now().state());
     }
 
     /** As it is written everywhere else, whatever was typed. */

@@ -60,6 +60,18 @@ final class OperatorCommands {
         return log.propose(new ClusterCommand.Observe(), CONFIRMATION_DEADLINE).thenApply(ProposalOutcome::isApplied);
     }
 
+    /** For what only a coordinator may answer: fails unless a majority confirms now that this node is one. */
+    CompletableFuture<Void> requireConfirmed() {
+        return log.propose(new ClusterCommand.Observe(), CONFIRMATION_DEADLINE).thenAccept(outcome -> {
+            if (outcome instanceof ProposalOutcome.NotLeader notLeader) {
+                throw Refusals.elsewhere(notLeader.leader(), log.applied().state());
+            }
+            if (!outcome.isApplied()) {
+                throw Refusals.unknown("no majority has confirmed that this node still coordinates");
+            }
+        });
+    }
+
     /**
      * Completes with what the reply says of the state once the command is applied, else with the refusal. The command is never passed on to another
      * leader: this node's state would not show it yet. The caller is sent there instead.

@@ -31,6 +31,7 @@ import io.quorate.proto.v1.GetVersionRequest;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.NumberedDecision;
 import io.quorate.proto.v1.PauseRequest;
+import io.quorate.proto.v1.RemoveMemberRequest;
 import io.quorate.proto.v1.ResumeRequest;
 import io.quorate.proto.v1.StatusSource;
 import io.quorate.proto.v1.SwitchoverProgress;
@@ -236,6 +237,25 @@ final class ClusterServiceTest {
 
         assertFailed(failure, Status.Code.FAILED_PRECONDITION, "knows no coordinator");
         assertThat(hint(failure)).contains("");
+    }
+
+    @Test
+    void a_coordinator_that_is_handing_over_has_its_caller_ask_again() {
+        agent.log.leading(C).answering(command -> new ProposalOutcome.NotLeader(Optional.empty()));
+        RemoveMemberRequest dryRun = RemoveMemberRequest.newBuilder()
+                .setNode("node-b")
+                .setRequestedBy("anna")
+                .setDryRun(true)
+                .build();
+
+        for (StatusRuntimeException failure : List.of(
+                failure(() -> agent.call().pause(PAUSE)),
+                failure(() -> agent.call().removeMember(dryRun)))) {
+            assertFailed(failure, Status.Code.FAILED_PRECONDITION, "knows no coordinator");
+            assertThat(hint(failure)).contains("");
+        }
+        assertThat(agent.log.proposed()).hasSize(2);
+        assertThat(agent.notes).isEmpty();
     }
 
     @Test
