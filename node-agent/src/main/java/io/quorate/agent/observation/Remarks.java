@@ -16,6 +16,9 @@ public record Remarks(
         Optional<String> cause, List<String> problems, List<String> notes, boolean restartWaits, BackupReport backups) {
     public static final Remarks NONE = of(List.of());
 
+    /** Marks a note that reports the progress of a long operation, as in "checkpoint in progress for 12 s: 180 MB written". */
+    public static final String IN_PROGRESS = " in progress for ";
+
     public Remarks {
         problems = List.copyOf(problems);
         notes = List.copyOf(notes);

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Runs programs to their end, each with a deadline. Their messages are in English (LC_ALL=C), because some of them are read by
@@ -17,6 +18,7 @@ import java.util.function.Consumer;
  */
 public final class Programs {
     private static final int OUTPUT_LIMIT = 16 * 1024;
+    private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration AFTER_KILL = Duration.ofSeconds(2);
     /** By which the sessions of a postmaster that the system spares are not spared when memory runs out (manual, "Linux Memory Overcommit"). */
     private static final Set<String> OF_SESSIONS = Set.of("PG_OOM_ADJUST_FILE", "PG_OOM_ADJUST_VALUE");
@@ -51,13 +53,32 @@ public final class Programs {
     public ProgramRun run(
             List<String> command, Map<String, String> environment, Duration deadline, Consumer<String> reader)
             throws IOException, InterruptedException {
+        long end = System.nanoTime() + deadline.toNanos();
+        return run(command, environment, started -> () -> Duration.ofNanos(end - System.nanoTime()), reader);
+    }
+
+    /** Decides how long a program may run. The limit may be extended while it runs. */
+    @FunctionalInterface
+    public interface TimeLimit {
+        /** Returns a source of the remaining time for the program that has just started. It is polled twice a second. */
+        Supplier<Duration> of(ProcessHandle started);
+    }
+
+    /**
+     * Runs the command until it exits or no time remains.
+     *
+     * @throws IOException if it cannot be started
+     */
+    public ProgramRun run(
+            List<String> command, Map<String, String> environment, TimeLimit limit, Consumer<String> reader)
+            throws IOException, InterruptedException {
         ProcessBuilder builder = builder(command, environment);
         builder.redirectErrorStream(true);
         Process process = builder.start();
         OutputTail tail =
                 OutputTail.follow(process.getInputStream(), OUTPUT_LIMIT, command.get(0), new OutputLines(reader));
         try {
-            boolean hasEnded = process.waitFor(Math.max(0, deadline.toNanos()), TimeUnit.NANOSECONDS);
+            boolean hasEnded = awaitExit(process, limit.of(process.toHandle()));
             if (!hasEnded) {
                 kill(process);
             }
@@ -67,6 +88,17 @@ public final class Programs {
             kill(process);
             throw e;
         }
+    }
+
+    private static boolean awaitExit(Process process, Supplier<Duration> remaining) throws InterruptedException {
+        for (long left = remaining.get().toNanos();
+                left > 0;
+                left = remaining.get().toNanos()) {
+            if (process.waitFor(Math.min(left, POLL.toNanos()), TimeUnit.NANOSECONDS)) {
+                return true;
+            }
+        }
+        return !process.isAlive();
     }
 
     /**

@@ -5,6 +5,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -213,7 +214,8 @@ final class MemberProblems {
         boolean mayMatter = view.state().settings().durability() == Durability.ASYNC
                 || view.state().history().stream().anyMatch(promotion -> promotion.lostBytes() > 0);
         return status.remarks().notes().stream()
-                .map(text -> Finding.of(member.id(), text, "").withHarm(mayMatter ? Harm.NODE : Harm.NOTE));
+                .map(text -> Finding.of(member.id(), text, "")
+                        .withHarm(mayMatter && !text.contains(Remarks.IN_PROGRESS) ? Harm.NODE : Harm.NOTE));
     }
 
     private static Stream<Finding> when(boolean isSo, Member member, String what, String remedy) {

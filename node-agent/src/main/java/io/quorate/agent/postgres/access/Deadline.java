@@ -1,31 +1,104 @@
 package io.quorate.agent.postgres.access;
 
+import io.quorate.agent.process.ProcessWork;
+import io.quorate.agent.process.Progress;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
-/** A moment on the monotonic clock until which an operation may go on, and waiting for a condition until then. */
+/**
+ * Limits how long an operation may continue, on the monotonic clock. A deadline is either fixed ({@link #in}) or is extended for as long as the
+ * operation makes progress ({@link #afterStall}). Thread-safe.
+ */
 public final class Deadline {
-    private final long endNanos;
+    private static final Duration LONGEST_MEASUREMENT_INTERVAL = Duration.ofMillis(500);
 
-    private Deadline(long endNanos) {
-        this.endNanos = endNanos;
+    private final Duration length;
+    private final Optional<Progress> progress;
+    private final Consumer<ProcessHandle> onProgramStart;
+    private volatile long endNanos;
+    private long nextMeasurementNanos;
+    private Optional<?> lastValue = Optional.empty();
+
+    private Deadline(Duration length, Optional<Progress> progress, Consumer<ProcessHandle> onProgramStart) {
+        this.onProgramStart = onProgramStart;
+        this.length = length;
+        this.progress = progress;
+        this.nextMeasurementNanos = System.nanoTime();
+        this.endNanos = nextMeasurementNanos + length.toNanos();
     }
 
     public static Deadline in(Duration duration) {
-        return new Deadline(System.nanoTime() + duration.toNanos());
+        return new Deadline(duration, Optional.empty(), started -> {});
     }
 
-    /** Zero when it has passed. */
+    /**
+     * Returns a deadline that passes when the measured value has not changed for the given time. The value is measured, at most twice a second,
+     * by whichever thread asks for the remaining time, so a caller must poll the deadline instead of sleeping for all of {@link #remaining}.
+     * {@link #await}, {@link PostgresPrograms} and {@link ServerSession#executeLong} do that.
+     */
+    public static Deadline afterStall(Duration limit, Progress progress) {
+        return new Deadline(limit, Optional.of(progress), started -> {});
+    }
+
+    /** Returns a new deadline of the same length that starts now and is also extended by the given progress. */
+    public Deadline extendedBy(Progress more) {
+        return new Deadline(
+                length, Optional.of(progress.map(own -> own.or(more)).orElse(more)), onProgramStart);
+    }
+
+    /**
+     * Returns a deadline for an operation that mainly runs programs. It passes when the program that {@link PostgresPrograms} runs with it, and
+     * all processes that this program has started, have done no work for the given time: see {@link ProcessWork}.
+     */
+    public static Deadline afterIdleProgram(Duration limit) {
+        AtomicReference<Optional<ProcessHandle>> program = new AtomicReference<>(Optional.empty());
+        Progress work =
+                new ProcessWork(() -> program.get().map(ProcessWork::treeOf).orElse(List.of()));
+        return new Deadline(limit, Optional.of(work), started -> program.set(Optional.of(started)));
+    }
+
+    /** Applies this deadline to a program that has just started. */
+    Supplier<Duration> limit(ProcessHandle program) {
+        onProgramStart.accept(program);
+        return this::remaining;
+    }
+
+    /** Returns the time that is left if there is no further progress; zero when the deadline has passed. */
     public Duration remaining() {
+        progress.ifPresent(this::measure);
         return Duration.ofNanos(Math.max(0, endNanos - System.nanoTime()));
     }
 
-    public boolean hasPassed() {
-        return endNanos - System.nanoTime() <= 0;
+    private synchronized void measure(Progress measured) {
+        if (System.nanoTime() - nextMeasurementNanos < 0) {
+            return;
+        }
+        Optional<?> value = measured.measure();
+        long now = System.nanoTime();
+        nextMeasurementNanos = now + Math.min(LONGEST_MEASUREMENT_INTERVAL.toNanos(), length.toNanos() / 10);
+        if (value.isPresent() && !value.equals(lastValue)) {
+            lastValue = value;
+            endNanos = now + length.toNanos();
+        }
     }
 
-    /** This deadline or the limit from now on, whichever comes first. */
+    public boolean hasPassed() {
+        return remaining().isZero();
+    }
+
+    /** Returns a fixed deadline: this one as it stands now, or the limit from now on, whichever comes first. */
     public Deadline atMost(Duration limit) {
-        return remaining().compareTo(limit) <= 0 ? this : in(limit);
+        Duration left = remaining();
+        return in(left.compareTo(limit) <= 0 ? left : limit);
+    }
+
+    /** Describes a deadline that has passed, for the end of a message: "within 30 s" or "and made no progress for 30 s". */
+    public String describe() {
+        return (progress.isPresent() ? "and made no progress for " : "within ") + length.toSeconds() + " s";
     }
 
     /** Whole seconds, rounded up and at least 1: the unit of pgjdbc's time-outs, where 0 would mean none. */

@@ -94,7 +94,7 @@ public final class PostgresPrograms {
             environment.putAll(leftOvers.mark());
         }
         try {
-            return programs.run(command(tool, arguments), environment, deadline.remaining(), reader);
+            return programs.run(command(tool, arguments), environment, deadline::limit, reader);
         } catch (IOException e) {
             throw new OperationFailed(tool + " cannot be started from " + directory(), e);
         }
@@ -117,7 +117,7 @@ public final class PostgresPrograms {
         command.addAll(List.of("/bin/sh", "-c", "cd \"$0\" && exec \"$@\"", directory.toString(), binary(tool)));
         command.addAll(arguments);
         try {
-            return programs.run(command, leftOvers.mark(), deadline.remaining());
+            return programs.run(command, leftOvers.mark(), deadline::limit, line -> {});
         } catch (IOException e) {
             throw new OperationFailed(tool + " cannot be started from " + directory(), e);
         }
@@ -226,7 +226,7 @@ public final class PostgresPrograms {
         List<String> all = new ArrayList<>(account.commandPrefix());
         all.addAll(command);
         try {
-            return programs.run(all, leftOvers.mark(), deadline.remaining(), reader);
+            return programs.run(all, leftOvers.mark(), deadline::limit, reader);
         } catch (IOException e) {
             throw new OperationFailed(command.get(0) + " cannot be started", e);
         }
@@ -240,7 +240,7 @@ public final class PostgresPrograms {
         List<String> shell = new ArrayList<>(account.commandPrefix());
         shell.addAll(List.of("/bin/sh", "-c", command));
         try {
-            return programs.run(shell, Map.of("PGDATA", files.data().toString()), deadline.remaining());
+            return programs.run(shell, Map.of("PGDATA", files.data().toString()), deadline::limit, line -> {});
         } catch (IOException e) {
             throw new OperationFailed("no shell can be started for archive_command", e);
         }

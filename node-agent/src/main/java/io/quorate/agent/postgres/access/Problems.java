@@ -2,12 +2,14 @@ package io.quorate.agent.postgres.access;
 
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.process.Progress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** What people should know of this server and no operation has failed of, by topic. Thread-safe. */
@@ -35,6 +37,50 @@ public final class Problems {
     /** The same of what harms nobody. */
     public synchronized void note(String topic, List<String> texts) {
         notes.put(topic, List.copyOf(texts));
+    }
+
+    /** Starts to show the progress of a long operation as a note in {@code clusterctl status}. Closing the result removes the note. */
+    public ProgressNote progressOf(String operation) {
+        return new ProgressNote(operation);
+    }
+
+    /** Shows the progress of one operation, as in "checkpoint in progress for 12 s: 180 MB written". Operations of under a second stay hidden. */
+    public final class ProgressNote implements AutoCloseable {
+        private final String operation;
+        private final long startNanos = System.nanoTime();
+        private boolean isClosed;
+
+        private ProgressNote(String operation) {
+            this.operation = operation;
+        }
+
+        /** Replaces the detail. May be called from any thread. */
+        public synchronized void show(String detail) {
+            long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
+            if (seconds > 0 && !isClosed) {
+                note(topic(), List.of(operation + Remarks.IN_PROGRESS + seconds + " s: " + detail));
+            }
+        }
+
+        /** Returns the same measure, which also updates this note whenever a deadline polls it. */
+        public Progress showing(Progress progress, Supplier<String> detail) {
+            return () -> {
+                Optional<?> value = progress.measure();
+                show(detail.get());
+                return value;
+            };
+        }
+
+        @Override
+        public synchronized void close() {
+            isClosed = true;
+            note(topic(), List.of());
+        }
+
+        /** Sorts before other topics, because a status carries only a limited number of notes. */
+        private String topic() {
+            return " " + operation;
+        }
     }
 
     /** As {@link #tellForAWhile}, of what harms nobody. */

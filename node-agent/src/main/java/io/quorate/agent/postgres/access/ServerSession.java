@@ -10,6 +10,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyDual;
@@ -23,6 +27,7 @@ public final class ServerSession implements AutoCloseable {
     /** Longer than any answer that is waited for takes on a busy machine: a session that is kept is not lost for one slow statement. */
     private static final Duration LEAST_PATIENCE = Duration.ofSeconds(5);
 
+    private static final Duration POLL = Duration.ofMillis(100);
     private static final String STATEMENT_TIMEOUT = "57014";
 
     private final Connection connection;
@@ -86,6 +91,47 @@ public final class ServerSession implements AutoCloseable {
     public void execute(String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
+        }
+    }
+
+    /**
+     * Runs a statement that may take as long as the deadline is extended, such as CHECKPOINT. Unlike {@link #execute} it can be interrupted.
+     * The connection is closed if the deadline passes or the thread is interrupted. The statement runs on the thread {@code long-statement}.
+     */
+    public void executeLong(String sql, Deadline deadline) throws SQLException, OperationFailed, InterruptedException {
+        execute("SET statement_timeout = 0");
+        connection.setNetworkTimeout(Runnable::run, 0);
+        FutureTask<Boolean> statement = new FutureTask<>(() -> {
+            execute(sql);
+            return true;
+        });
+        Thread thread = new Thread(statement, "long-statement");
+        thread.setDaemon(true);
+        thread.start();
+        try {
+            while (!hasFinished(statement)) {
+                if (deadline.hasPassed()) {
+                    throw new OperationFailed(sql + " did not finish " + deadline.describe());
+                }
+            }
+        } finally {
+            if (!statement.isDone()) {
+                connection.abort(Runnable::run);
+            }
+        }
+        setLimit(deadline, true);
+    }
+
+    private static boolean hasFinished(FutureTask<Boolean> statement) throws SQLException, InterruptedException {
+        try {
+            return statement.get(POLL.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException stillRunning) {
+            return false;
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof SQLException failure) {
+                throw failure;
+            }
+            throw new IllegalStateException("the JDBC driver failed unexpectedly", e);
         }
     }
 
