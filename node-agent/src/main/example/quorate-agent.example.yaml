@@ -174,6 +174,21 @@ max_lag_on_failover: 16MB
 # Unit: true or false. Default: false.
 eager_failover: false
 
+# What the agent does when PostgreSQL crashes on the primary and a standby could take over. A server that hangs, or whose disk
+# accepts no writes, is always replaced. Each node uses its own values while it is the primary.
+primary_crash:
+  # auto: fail over, but restart PostgreSQL in place if durability is async, if no other healthy standby would remain, or if the
+  # last failover was less than min_failover_interval ago. restart: always try a restart in place first. failover: always fail over.
+  # Unit: auto, restart or failover. Default: auto.
+  action: auto
+  # Fail over after all if PostgreSQL is still starting, or still crashes within 10 s of each start, this long after the first
+  # restart in place. Set it above the time that crash recovery takes.
+  # Unit: duration (ms, s, min, h). Default: 1min.
+  restart_timeout: 1min
+  # With action auto, a crash this soon after a failover leads to a restart in place. 0s disables this condition.
+  # Unit: duration (ms, s, min, h). Default: 2min.
+  min_failover_interval: 2min
+
 # The replicated log.
 raft:
   # Followers elect a new Raft leader after a silence between min and max. An election must end within 3 s, which the lease

@@ -310,6 +310,7 @@ public final class Agent implements AutoCloseable {
                 clock,
                 local.guard(),
                 new LeaseMargin(local::stopTime),
+                config.crashPolicy(),
                 () -> local.adoptionObstacle().or(adoption::obstacle),
                 new ToldStatus(clients, notices, epoch),
                 journal,

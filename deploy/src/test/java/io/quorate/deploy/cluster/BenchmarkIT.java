@@ -81,8 +81,9 @@ class BenchmarkIT {
     void clusters_on_this_machine_lose_no_row() throws IOException, SQLException {
         assumeTrue(!PARTS.equals(List.of("cut")));
         for (String nodes : listed("benchmark.nodes", "3")) {
+            ClusterShape shape = new ClusterShape(Integer.parseInt(nodes), false, Map.of(), IS_EAGER);
             try (LocalCluster cluster =
-                    LocalCluster.found(new ClusterShape(Integer.parseInt(nodes), false, Map.of(), IS_EAGER))) {
+                    LocalCluster.in(ClusterPlace.ofOne(shape.nodes()), shape, FoundedCluster.REPEATED_FAILOVERS)) {
                 measure(cluster, nodes + " nodes, ");
             }
         }

@@ -17,6 +17,9 @@ import java.util.Optional;
  * one before.
  */
 final class FoundedCluster {
+    /** Lets a crash of PostgreSQL cause a failover although the previous test or round has just caused one. */
+    static final Map<String, String> REPEATED_FAILOVERS = Map.of("QUORATE_PRIMARY_CRASH_MIN_FAILOVER_INTERVAL", "0s");
+
     private static final Duration COPYING = Duration.ofMinutes(1);
     private static final Map<ClusterShape, FoundedCluster> KNOWN = new HashMap<>();
 
@@ -71,7 +74,7 @@ final class FoundedCluster {
     }
 
     private LocalCluster start() throws IOException {
-        LocalCluster started = LocalCluster.in(place, shape, Map.of());
+        LocalCluster started = LocalCluster.in(place, shape, REPEATED_FAILOVERS);
         last = Optional.of(started);
         return started;
     }

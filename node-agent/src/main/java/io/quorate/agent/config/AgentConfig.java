@@ -2,6 +2,7 @@ package io.quorate.agent.config;
 
 import io.quorate.agent.identity.Authority;
 import io.quorate.agent.identity.NodeIdentity;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.consensus.model.ClusterSettings;
@@ -31,6 +32,7 @@ public record AgentConfig(
         ListenAddresses listen,
         Optional<PostgresConfig> postgres,
         Hooks hooks,
+        CrashPolicy crashPolicy,
         ClusterSettings clusterSettings,
         Duration guardStopTimeFloor,
         RaftSettings raft,
@@ -69,6 +71,7 @@ public record AgentConfig(
                 listen,
                 postgres,
                 hooks,
+                crashPolicy,
                 clusterSettings,
                 guardStopTimeFloor,
                 raft,

@@ -5,6 +5,7 @@ import io.quorate.agent.config.AgentConfig.ListenAddresses;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.config.AgentConfig.RaftSettings;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.MemberKind;
 import java.nio.file.Files;
@@ -93,6 +94,7 @@ final class ConfigAssembly {
                         values.find(Schema.LISTEN_ROLE)),
                 isWitness() ? Optional.empty() : Optional.of(postgres()),
                 new AgentConfig.Hooks(values.find(Schema.HOOKS_ON_ROLE_CHANGE), values.get(Schema.HOOKS_TIMEOUT)),
+                crashPolicy(),
                 new ClusterSettings(
                         values.get(Schema.LEASE_DURATION),
                         values.get(Schema.LEASE_MARGIN),
@@ -108,6 +110,13 @@ final class ConfigAssembly {
                         values.get(Schema.RAFT_MIN_FREE_SPACE)),
                 values.get(Schema.STATUS_INTERVAL),
                 values.find(Schema.TRANSPORT).isPresent());
+    }
+
+    private CrashPolicy crashPolicy() {
+        return new CrashPolicy(
+                values.get(Schema.PRIMARY_CRASH_ACTION),
+                values.get(Schema.PRIMARY_CRASH_RESTART_TIMEOUT),
+                values.get(Schema.PRIMARY_CRASH_MIN_FAILOVER_INTERVAL));
     }
 
     private Directories directories() {

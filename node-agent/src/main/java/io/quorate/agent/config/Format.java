@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
@@ -38,6 +39,16 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
             "quorum, strict or async",
             Durability.class,
             Map.of("quorum", Durability.QUORUM, "strict", Durability.STRICT, "async", Durability.ASYNC));
+    static final Format<CrashPolicy.Action> CRASH_ACTION = choice(
+            "auto, restart or failover",
+            CrashPolicy.Action.class,
+            Map.of(
+                    "auto",
+                    CrashPolicy.Action.AUTO,
+                    "restart",
+                    CrashPolicy.Action.RESTART,
+                    "failover",
+                    CrashPolicy.Action.FAILOVER));
     static final Format<String> TRANSPORT = choice("plaintext", String.class, Map.of("plaintext", "plaintext"));
 
     /** An identifier of PostgreSQL that needs no quotes. */

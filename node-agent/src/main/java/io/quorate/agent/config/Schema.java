@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.LeaseArithmetic;
@@ -83,6 +84,13 @@ final class Schema {
     static final Setting<Long> MAX_LAG_ON_FAILOVER = Setting.defaulted("max_lag_on_failover", Format.size(0), "16MB");
     static final Setting<Boolean> EAGER_FAILOVER = Setting.defaulted("eager_failover", Format.SWITCH, "false");
 
+    static final Setting<CrashPolicy.Action> PRIMARY_CRASH_ACTION =
+            Setting.defaulted("primary_crash.action", Format.CRASH_ACTION, "auto");
+    static final Setting<Duration> PRIMARY_CRASH_RESTART_TIMEOUT = Setting.defaulted(
+            "primary_crash.restart_timeout", Format.duration(Duration.ofSeconds(1), Duration.ofHours(24)), "1min");
+    static final Setting<Duration> PRIMARY_CRASH_MIN_FAILOVER_INTERVAL = Setting.defaulted(
+            "primary_crash.min_failover_interval", Format.duration(Duration.ZERO, Duration.ofHours(24)), "2min");
+
     /** Followers notice a dead leader after up to twice the timeout; the lease counts on an election within 3 s. */
     static final Duration LONGEST_ELECTION_TIMEOUT = Duration.ofMillis(1200);
 
@@ -131,6 +139,9 @@ final class Schema {
             ACKNOWLEDGEMENTS,
             MAX_LAG_ON_FAILOVER,
             EAGER_FAILOVER,
+            PRIMARY_CRASH_ACTION,
+            PRIMARY_CRASH_RESTART_TIMEOUT,
+            PRIMARY_CRASH_MIN_FAILOVER_INTERVAL,
             RAFT_ELECTION_TIMEOUT_MIN,
             RAFT_ELECTION_TIMEOUT_MAX,
             RAFT_MIN_FREE_SPACE,

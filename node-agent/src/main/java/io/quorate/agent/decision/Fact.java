@@ -40,6 +40,15 @@ public enum Fact {
             (view, sync) -> view.memory().isDataUnusable() && view.server().process() == ServerProcess.DOWN),
     /** The server is down, and if the lease ended now, it would go to a standby that streamed from here. */
     CAN_HAND_OVER(Scope.HOLDER, "a standby could take over", (view, sync) -> FactReadings.canHandOver(view)),
+    /** This and the next two facts are the reasons to restart a crashed primary in place. The sentence of the rule states the reason. */
+    RESTART_PREFERRED(Scope.CRASHED_PRIMARY, "", (view, sync) -> CrashRules.isRestartPreferred(view)),
+    LAST_STANDBY(Scope.CRASHED_PRIMARY, "", (view, sync) -> CrashRules.wouldLeaveNoStandby(view)),
+    RECENT_FAILOVER(Scope.CRASHED_PRIMARY, "", (view, sync) -> CrashRules.followsFailover(view)),
+    /** Holds only while a standby could take over. */
+    RESTART_OVERDUE(
+            Scope.CRASHED_PRIMARY,
+            "restarting in place did not succeed within primary_crash.restart_timeout",
+            (view, sync) -> CrashRules.isRestartOverdue(view)),
     /**
      * As holder of the live epoch this node failed to become, or to stay, primary, or its data directory is not the one that it was chosen
      * for.
@@ -142,6 +151,8 @@ public enum Fact {
         ENDED_CLUSTER((standing, server) -> false),
         /** It decides for a standby beside a primary, or for that primary, and few other facts count beside it. */
         EAGER_FAILOVER((standing, server) -> false),
+        /** Decides for the lease holder after its server has crashed, together with few other facts. */
+        CRASHED_PRIMARY((standing, server) -> false),
         EVERYBODY((standing, server) -> true),
         HOLDER((standing, server) -> standing.isMine()),
         PRIMARY((standing, server) -> standing.isMine() && server == Server.PRIMARY),

@@ -122,9 +122,11 @@ final class FactReadings {
      * while the server runs.
      */
     static boolean canHandOver(NodeView view) {
-        if (view.server().process() != ServerProcess.DOWN) {
-            return false;
-        }
+        return view.server().process() == ServerProcess.DOWN && successor(view).isPresent();
+    }
+
+    /** Returns the standby for which {@link #canHandOver} holds, whether or not the server is down. */
+    static Optional<NodeId> successor(NodeView view) {
         Optional<Epoch> own = view.state()
                 .lease()
                 .filter(lease -> lease.holder().equals(view.self()))
@@ -132,7 +134,7 @@ final class FactReadings {
         boolean hasServed = own.isPresent() && view.memory().servedEpoch().equals(own);
         boolean isAsync = view.state().settings().durability() == Durability.ASYNC;
         if (!hasServed || !(isAsync || view.state().established().isPresent())) {
-            return false;
+            return Optional.empty();
         }
         ClusterView cluster = new ClusterView(view.state(), view.others(), SeenStatus.FRESH);
         Candidacy candidacy = Candidacy.of(cluster);
@@ -143,7 +145,17 @@ final class FactReadings {
                 .filter(next -> isBetterThanARestart(candidacy, next))
                 .flatMap(cluster::fresh)
                 .filter(status -> hasStreamed(status, view.self()))
-                .isPresent();
+                .map(NodeStatus::node);
+    }
+
+    /** Returns whether a standby other than the successor could follow it at once. The old primary may need a rewind first, so it does not count. */
+    static boolean hasStandbyBesides(NodeView view, NodeId successor) {
+        ClusterView cluster = new ClusterView(view.state(), view.others(), SeenStatus.FRESH);
+        return Candidacy.of(cluster).promises().stream()
+                .map(Promise::node)
+                .filter(node -> !node.equals(successor))
+                .flatMap(node -> cluster.fresh(node).stream())
+                .anyMatch(status -> hasStreamed(status, view.self()) && !status.leavesSync());
     }
 
     /**

@@ -18,6 +18,9 @@ final class HolderRules {
                             && facts.isBare()
                             && facts.identity() == Identity.NONE_RECORDED,
                     NodeAction.INITIALISE),
+            CrashRules.RESTART_BY_PREFERENCE,
+            CrashRules.RESTART_TO_KEEP_STANDBY,
+            CrashRules.RESTART_AFTER_FAILOVER,
             new NodeRule(
                     "N32",
                     "the holder's server is down: start it behind the fence",

@@ -60,9 +60,11 @@ final class LeaseRules {
                             && !facts.isOperating()
                             && facts.is(Fact.PROMOTION_RECORDED)
                             && facts.is(Fact.CAN_HAND_OVER)
+                            && !CrashRules.restartsInPlace(facts)
                             && !facts.is(Fact.RETURNING)
                             && !facts.is(Fact.GIVEN_BACK),
                     NodeAction.RELEASE),
+            CrashRules.RESTART_TIMED_OUT,
             new NodeRule(
                     "N16",
                     "the lease is this node's and a renewal is due: renew",

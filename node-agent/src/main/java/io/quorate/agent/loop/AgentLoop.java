@@ -70,7 +70,7 @@ public final class AgentLoop implements AutoCloseable {
 
     public AgentLoop(NodeParts given) {
         this.parts = given.with(new GuardLooks(given.guard(), given.nanoTime()));
-        memory = new LoopMemory(parts.nanoTime());
+        memory = new LoopMemory(parts.nanoTime(), parts.crashPolicy());
         own = new OwnStatus(parts, memory);
         orders = new ServerRequests(memory, parts.nanoTime());
         sync = new SynchronousStandbys(parts.self(), parts.nanoTime());
@@ -293,6 +293,7 @@ public final class AgentLoop implements AutoCloseable {
                 return;
             }
             reporter.tell(view.state().lastEpoch(), facts, decision);
+            memory.decided(view, facts, decision.action());
             if (isClosed || isFenced || decision.action() == NodeAction.WAIT) {
                 return;
             }

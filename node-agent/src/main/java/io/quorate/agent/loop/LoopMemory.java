@@ -1,8 +1,14 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.CrashRules;
+import io.quorate.agent.decision.NodeAction;
+import io.quorate.agent.decision.NodeFacts;
+import io.quorate.agent.observation.CrashHistory;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.Hearing;
 import io.quorate.agent.observation.NodeMemory;
+import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.Orphans;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
@@ -46,6 +52,8 @@ final class LoopMemory {
     private final Stopwatch sinceClone;
     private final Stopwatch sinceFailedClone;
     private final PutOffHandOver handOver;
+    private final Stopwatch uptime;
+    private CrashHistory crashes;
     private Duration backoff = Duration.ZERO;
     private Optional<String> operation = Optional.empty();
     private boolean onlyTends;
@@ -65,7 +73,10 @@ final class LoopMemory {
     private boolean isStopping;
     private Hearing hearing = Hearing.NONE;
 
-    LoopMemory(LongSupplier nanoTime) {
+    LoopMemory(LongSupplier nanoTime, CrashPolicy crashPolicy) {
+        uptime = new Stopwatch(nanoTime);
+        uptime.restart();
+        crashes = CrashHistory.empty(crashPolicy);
         silence = new Stopwatch(nanoTime);
         orphans = new Orphans(nanoTime);
         starting = new Stopwatch(nanoTime);
@@ -89,6 +100,7 @@ final class LoopMemory {
                 failedEpoch,
                 rewindTried,
                 restartInPlace,
+                crashes.at(uptime.elapsed()),
                 failedSwitchover,
                 handOver.reason(),
                 cut,
@@ -102,6 +114,11 @@ final class LoopMemory {
                 order,
                 isStopping,
                 hearing);
+    }
+
+    /** Updates the crash history with a decision of the node's rules. */
+    void decided(NodeView view, NodeFacts facts, NodeAction action) {
+        crashes = CrashRules.record(view, facts, action);
     }
 
     void heard(Hearing now) {

@@ -5,6 +5,7 @@ import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.journal.Journal;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.process.ServerProcesses;
 import io.quorate.consensus.command.ClusterCommand;
@@ -39,6 +40,7 @@ public record NodeParts(
         LeaseClock clock,
         LeaseGuard guard,
         LeaseMargin margin,
+        CrashPolicy crashPolicy,
         Supplier<Optional<String>> adoptionObstacle,
         StatusSink statuses,
         Journal journal,
@@ -61,6 +63,7 @@ public record NodeParts(
                 clock,
                 hand,
                 margin,
+                crashPolicy,
                 adoptionObstacle,
                 statuses,
                 journal,

@@ -14,7 +14,7 @@ final class PatroniReplacements {
             restapi.certfile, restapi.keyfile, restapi.keyfile_password, restapi.cafile, restapi.ciphers, restapi.verify_client = health checks are answered without TLS
             restapi = nothing is to be set for it
             ttl, loop_wait, retry_timeout, primary_race_backoff = lease.duration (6s) in the agent's file: so long after the loss of its host a primary is replaced. Agents speak to each other every second, so it can be shorter than a ttl
-            primary_start_timeout, master_start_timeout = nothing is waited for: another node takes over within seconds
+            primary_start_timeout, master_start_timeout = primary_crash.action: restart and primary_crash.restart_timeout in the agent configuration file. For a value of 0, use primary_crash.action: failover
             primary_stop_timeout, master_stop_timeout, postgresql.pg_ctl_timeout = each step has its own limit, and nothing is to be set for it
             synchronous_mode, synchronous_mode_strict, synchronous_node_count = durability and acknowledgements in the agents' files, which hold from the founding on
             maximum_lag_on_failover = max_lag_on_failover in the agents' files, which holds from the founding on

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param failedEpoch last epoch in which this node, as holder, failed to become or to stay primary
  * @param rewindTried a rewind has been made (or has failed) since the node last streamed
  * @param restartInPlace a switchover was called off after the server had been stopped, or it is restarted: it comes back here
+ * @param crashes the events that decide whether a crashed primary is restarted in place
  * @param failedSwitchover id of the last switchover that this node called off; 0: none
  * @param putOffHandOver why a switchover waits now, while clients write; empty when nothing is to be waited for
  * @param cut the position read in the present vacancy
@@ -36,6 +37,7 @@ public record NodeMemory(
         Optional<Epoch> failedEpoch,
         boolean rewindTried,
         boolean restartInPlace,
+        CrashHistory crashes,
         long failedSwitchover,
         Optional<String> putOffHandOver,
         Optional<CutPosition> cut,

@@ -98,6 +98,23 @@ final class FactSpace {
             visitStopping(renewals, visitor);
             visitEnding(renewals, visitor);
             visitEager(visitor);
+            visitCrashed(renewals, visitor);
+        }
+
+        /** Visits a lease holder that has a reason to restart its server in place, or has run out of time for that. */
+        private void visitCrashed(List<Renewal> renewals, Consumer<NodeFacts> visitor) {
+            if (!standing.isMine()) {
+                return;
+            }
+            FactSet crashed = FactSet.of(Fact.PROMOTION_RECORDED, Fact.CAN_HAND_OVER, Fact.FENCE_STANDS)
+                    .with(Fact.PAUSED, standing == Standing.MINE_PAUSED);
+            for (Fact fact :
+                    List.of(Fact.RESTART_PREFERRED, Fact.LAST_STANDBY, Fact.RECENT_FAILOVER, Fact.RESTART_OVERDUE)) {
+                for (Fact besides : List.of(fact, Fact.FAILED, Fact.RETURNING)) {
+                    FactSet facts = crashed.with(fact, true).with(besides, true);
+                    renewals.forEach(renewal -> visitor.accept(with(renewal, Receiver.CUT, Lineage.NOT_TOLD, facts)));
+                }
+            }
         }
 
         /** A standby in a doubt or after one, and a holder that nobody answers. */

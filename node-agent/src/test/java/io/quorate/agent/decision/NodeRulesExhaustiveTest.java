@@ -222,9 +222,33 @@ class NodeRulesExhaustiveTest {
                 || facts.isOperating()
                 || !facts.is(Fact.PROMOTION_RECORDED)
                 || !facts.is(Fact.CAN_HAND_OVER)
+                || (hasReasonToRestart(facts) && facts.standing() == Standing.MINE_SAFE)
                 || facts.is(Fact.RETURNING)
                 || facts.is(Fact.GIVEN_BACK)
                 || action != NodeAction.RENEW);
+    }
+
+    @Test
+    void a_primary_with_a_reason_to_restart_in_place_keeps_a_safe_lease_unless_it_cannot_be_primary() {
+        everywhere((facts, action) -> !hasReasonToRestart(facts)
+                || facts.standing() != Standing.MINE_SAFE
+                || facts.isHopeless()
+                || action != NodeAction.RELEASE);
+    }
+
+    @Test
+    void an_overdue_restart_in_place_neither_renews_the_lease_nor_starts_or_promotes_the_server() {
+        everywhere((facts, action) -> !facts.is(Fact.RESTART_OVERDUE)
+                || (facts.standing() != Standing.MINE_SAFE && facts.standing() != Standing.MINE_PASSED)
+                || facts.is(Fact.RETURNING)
+                || facts.isPrimary()
+                || facts.isBare()
+                || (facts.server() == Server.REFUSING && facts.work() == Work.BUSY)
+                || (action != NodeAction.RENEW && action != NodeAction.START_FENCED && action != NodeAction.PROMOTE));
+    }
+
+    private static boolean hasReasonToRestart(NodeFacts facts) {
+        return facts.is(Fact.RESTART_PREFERRED) || facts.is(Fact.LAST_STANDBY) || facts.is(Fact.RECENT_FAILOVER);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.ListenAddresses;
 import io.quorate.agent.config.AgentConfig.RaftSettings;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.LeaseArithmetic;
@@ -306,6 +307,7 @@ final class ThreeNodes {
                 new ListenAddresses(new Address("127.0.0.1", 1), api, Optional.empty(), Optional.empty()),
                 Optional.empty(),
                 new AgentConfig.Hooks(Optional.empty(), Duration.ofSeconds(10)),
+                CrashPolicy.DEFAULT,
                 ClusterSettings.DEFAULT,
                 LeaseArithmetic.GUARD_STOP_TIME,
                 new RaftSettings(Duration.ofMillis(500), Duration.ofMillis(900), 0),

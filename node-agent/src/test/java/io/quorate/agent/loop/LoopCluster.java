@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.AppliedState;
@@ -8,6 +9,7 @@ import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
@@ -65,15 +67,30 @@ final class LoopCluster implements AutoCloseable {
         return healthy(ClusterSettings.DEFAULT);
     }
 
+    /** Returns a {@link #healthy} cluster whose crashed primary fails over even to its last healthy standby. */
+    static LoopCluster healthyWithoutRestartInPlace() {
+        CrashPolicy usual = CrashPolicy.DEFAULT;
+        return healthy(
+                ClusterSettings.DEFAULT,
+                new CrashPolicy(CrashPolicy.Action.FAILOVER, usual.restartTimeout(), usual.minFailoverInterval()));
+    }
+
     /** With durability quorum or strict: one acknowledgement of either standby. */
     static LoopCluster healthy(ClusterSettings settings) {
+        return healthy(settings, CrashPolicy.DEFAULT);
+    }
+
+    static LoopCluster healthy(ClusterSettings settings, CrashPolicy policy) {
         LoopCluster cluster = new LoopCluster(settings);
+        NODES.forEach(id -> cluster.node(id).configure(policy));
         cluster.logs.elect(ClusterStates.NODE_C);
         RunningServers servers = new RunningServers(cluster);
         servers.makePrimary(cluster.a(), cluster.founding);
         servers.makeStandby(cluster.b(), cluster.a());
         servers.makeStandby(cluster.c(), cluster.a());
-        servers.establish(cluster.a(), cluster.b(), cluster.c());
+        if (settings.durability() != Durability.ASYNC) {
+            servers.establish(cluster.a(), cluster.b(), cluster.c());
+        }
         NODES.forEach(id -> cluster.node(id).startAgent());
         cluster.passUntil(
                 Duration.ofSeconds(3),

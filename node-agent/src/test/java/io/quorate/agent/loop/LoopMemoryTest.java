@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.Replication;
@@ -18,7 +19,7 @@ class LoopMemoryTest {
     private static final String FAILURE = "cloning failed: no free sender";
 
     private final AtomicLong now = new AtomicLong(1);
-    private final LoopMemory memory = new LoopMemory(now::get);
+    private final LoopMemory memory = new LoopMemory(now::get, CrashPolicy.DEFAULT);
 
     @BeforeEach
     void fail_a_clone() {

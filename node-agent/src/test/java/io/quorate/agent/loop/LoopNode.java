@@ -6,6 +6,7 @@ import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.journal.Note;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ServerRequest;
@@ -45,6 +46,7 @@ final class LoopNode {
     private final List<Note> notes = new CopyOnWriteArrayList<>();
     private volatile Optional<Agent> agent = Optional.empty();
     private volatile boolean isEnding;
+    private CrashPolicy crashPolicy = CrashPolicy.DEFAULT;
     private int agents;
 
     LoopNode(
@@ -77,6 +79,11 @@ final class LoopNode {
         return notes;
     }
 
+    /** Takes effect when the agent is started. */
+    void configure(CrashPolicy policy) {
+        crashPolicy = policy;
+    }
+
     void startAgent() {
         WatchedLog log = new WatchedLog(id, logs, world, time, check, server.freeze());
         LeaseClock clock = new LeaseClock(time);
@@ -94,6 +101,7 @@ final class LoopNode {
                 clock,
                 boundaries.around(LeaseGuard.class, guard),
                 margin,
+                crashPolicy,
                 Optional::empty,
                 board.sinkOf(id, server.freeze(), hang),
                 notes::add,

@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.ServerObservation;
@@ -11,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** What a loop has lived through. Its own memory does, so that no test has one that no loop could have. */
 public final class LoopPast {
     private final AtomicLong nanoTime = new AtomicLong();
-    private final LoopMemory memory = new LoopMemory(nanoTime::get);
+    private final LoopMemory memory = new LoopMemory(nanoTime::get, CrashPolicy.DEFAULT);
 
     /** Its server was seen as primary in that epoch. */
     public LoopPast served(Epoch epoch) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class MaintenanceStoryTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 
-    private final LoopCluster cluster = LoopCluster.healthy();
+    private final LoopCluster cluster = LoopCluster.healthyWithoutRestartInPlace();
 
     @AfterEach
     void close() {

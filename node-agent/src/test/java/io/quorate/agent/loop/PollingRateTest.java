@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.Replication;
@@ -23,7 +24,7 @@ class PollingRateTest {
     private static final Duration MOMENT = Duration.ofMillis(1);
 
     private final AtomicLong nanos = new AtomicLong();
-    private final LoopMemory memory = new LoopMemory(nanos::get);
+    private final LoopMemory memory = new LoopMemory(nanos::get, CrashPolicy.DEFAULT);
     private final PollingRate pollingRate = new PollingRate(ClusterStates.NODE_A, nanos::get);
 
     @Test

@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.observation.CrashPolicy;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +33,7 @@ class PutOffHandOverTest {
 
     @Test
     void each_attempt_says_what_is_waited_for_until_it_gets_on() {
-        LoopMemory memory = new LoopMemory(() -> now);
+        LoopMemory memory = new LoopMemory(() -> now, CrashPolicy.DEFAULT);
         memory.operationStarted("switchover", false);
         assertThat(memory.beginHandOver(1)).isTrue();
         assertThat(memory.view().operation()).contains("switchover");

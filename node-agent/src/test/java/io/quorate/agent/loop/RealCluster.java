@@ -4,6 +4,7 @@ import io.quorate.agent.fencing.GuardStopTime;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.journal.Journal;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.postgres.local.TestServers;
@@ -99,6 +100,7 @@ final class RealCluster implements AutoCloseable {
                 new LeaseClock(time),
                 new FakeGuard(nothing, none, time, deadline -> {}),
                 new LeaseMargin(() -> GuardStopTime.untried(Duration.ZERO)),
+                CrashPolicy.DEFAULT,
                 Optional::empty,
                 sinkOf(WITNESS),
                 Journal.NONE,

@@ -10,6 +10,7 @@ import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.fencing.ProcessGuard;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.journal.Journal;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.PostgresServer;
@@ -65,6 +66,7 @@ final class RealNode implements AutoCloseable {
                 clock,
                 boundaries.around(LeaseGuard.class, new ProcessGuard(guard, time)),
                 new LeaseMargin(() -> stopTime),
+                CrashPolicy.DEFAULT,
                 Optional::empty,
                 boundaries.around(StatusSink.class, statuses),
                 Journal.NONE,

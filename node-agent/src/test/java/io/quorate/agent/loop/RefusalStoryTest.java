@@ -13,7 +13,7 @@ class RefusalStoryTest {
     private static final Duration SOON = Duration.ofSeconds(3);
     private static final Duration LONG = NodeFactsReader.LONGEST_SILENCE.multipliedBy(6);
 
-    private final LoopCluster cluster = LoopCluster.healthy();
+    private final LoopCluster cluster = LoopCluster.healthyWithoutRestartInPlace();
 
     @AfterEach
     void close() {

@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.Replication;
 import io.quorate.agent.observation.ServerObservation;
@@ -21,7 +22,7 @@ class ServerRequestsTest {
             Observations.server(ServerProcess.IN_RECOVERY, Replication.NONE, true);
 
     private final AtomicLong nanoTime = new AtomicLong();
-    private final LoopMemory memory = new LoopMemory(nanoTime::get);
+    private final LoopMemory memory = new LoopMemory(nanoTime::get, CrashPolicy.DEFAULT);
     private final ServerRequests coordinator = new ServerRequests(memory, nanoTime::get);
 
     private CompletableFuture<ActionResult<List<PendingRestart>>> asked(ServerRequest order) {

@@ -8,6 +8,7 @@ import io.quorate.agent.journal.Journal;
 import io.quorate.agent.loop.NodeParts;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.loop.SteppedLoop;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.LeaseArithmetic;
@@ -73,6 +74,7 @@ final class SimAgent {
                 clock,
                 parts.guard(host, host.guard()),
                 new LeaseMargin(() -> GUARD_TRIED),
+                CrashPolicy.DEFAULT,
                 Optional::empty,
                 parts.statuses(host, new Sink()),
                 Journal.NONE,

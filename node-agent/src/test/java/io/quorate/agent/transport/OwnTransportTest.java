@@ -12,6 +12,7 @@ import io.quorate.agent.config.AgentConfig.ListenAddresses;
 import io.quorate.agent.config.AgentConfig.RaftSettings;
 import io.quorate.agent.identity.Authority;
 import io.quorate.agent.identity.IdentityException;
+import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.LeaseArithmetic;
 import io.quorate.consensus.model.Member;
@@ -168,6 +169,7 @@ class OwnTransportTest {
                         new Address("127.0.0.1", 1), new Address("127.0.0.1", 2), Optional.empty(), Optional.empty()),
                 Optional.empty(),
                 new AgentConfig.Hooks(Optional.empty(), Duration.ofSeconds(10)),
+                CrashPolicy.DEFAULT,
                 ClusterSettings.DEFAULT,
                 LeaseArithmetic.GUARD_STOP_TIME,
                 new RaftSettings(Duration.ofMillis(500), Duration.ofMillis(900), 0),

@@ -1,0 +1,126 @@
+package io.quorate.agent.decision;
+
+import io.quorate.agent.decision.NodeFacts.Server;
+import io.quorate.agent.decision.NodeFacts.Standing;
+import io.quorate.agent.observation.CrashHistory;
+import io.quorate.agent.observation.CrashPolicy.Action;
+import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.ServerProcess;
+import io.quorate.consensus.model.Durability;
+import java.util.Optional;
+
+/**
+ * Decides when a crashed primary is restarted in place although a standby could take over, and when that attempt is given up.
+ *
+ * <p>After a failover the old primary usually needs a rewind, and is not a usable copy of the data until that has finished. A crash that a query
+ * causes also recurs on the next primary, so a failover for each crash would take one standby after the other out of service.
+ */
+public final class CrashRules {
+    static final NodeRule RESTART_BY_PREFERENCE = restart(
+            "N70",
+            "primary_crash.action is restart, or a failover could lose commits with durability async",
+            Fact.RESTART_PREFERRED);
+    static final NodeRule RESTART_TO_KEEP_STANDBY =
+            restart("N71", "a failover would leave no healthy standby", Fact.LAST_STANDBY);
+    static final NodeRule RESTART_AFTER_FAILOVER = restart(
+            "N72", "the last failover was less than primary_crash.min_failover_interval ago", Fact.RECENT_FAILOVER);
+
+    /** Precedes the renewal, so that the lease expires if the start cannot be interrupted, for example on a disk that hangs. */
+    static final NodeRule RESTART_TIMED_OUT = new NodeRule(
+            "N73",
+            "the restart in place has exceeded primary_crash.restart_timeout and a standby can take over: kill PostgreSQL and fail over",
+            facts -> (facts.standing() == Standing.MINE_SAFE || facts.standing() == Standing.MINE_PASSED)
+                    && facts.is(Fact.RESTART_OVERDUE)
+                    && isRestartUnfinished(facts)
+                    && !facts.is(Fact.RETURNING)
+                    && !facts.is(Fact.GIVEN_BACK),
+            NodeAction.END_AT_ONCE);
+
+    private CrashRules() {}
+
+    private static NodeRule restart(String id, String reason, Fact fact) {
+        return new NodeRule(
+                id,
+                "PostgreSQL crashed on the primary: restart it in place, because " + reason,
+                facts -> restartsInPlace(facts) && facts.is(fact),
+                NodeAction.START_FENCED);
+    }
+
+    /** Returns whether a restart in place takes precedence over the failover of rule N15. */
+    static boolean restartsInPlace(NodeFacts facts) {
+        return facts.standing() == Standing.MINE_SAFE
+                && facts.server() == Server.DOWN
+                && !facts.is(Fact.RETURNING)
+                && (facts.is(Fact.RESTART_PREFERRED) || facts.is(Fact.LAST_STANDBY) || facts.is(Fact.RECENT_FAILOVER));
+    }
+
+    private static boolean isRestartUnfinished(NodeFacts facts) {
+        return switch (facts.server()) {
+            // The agent reports the state from before an operation until that operation has finished.
+            case DOWN -> facts.isOperating();
+            case STARTING, SILENT, HUNG, DISPLACED, STANDBY -> true;
+            // An operation fails on such a server within seconds, and the lease is not renewed for it afterwards.
+            case REFUSING -> false;
+            case NO_DATA, UNFINISHED, FOREIGN, REFUSING_PRIMARY, STALLED, PRIMARY -> false;
+        };
+    }
+
+    /** Returns the crash history of the view, updated with the decision that was made for that view. */
+    public static CrashHistory record(NodeView view, NodeFacts facts, NodeAction action) {
+        CrashHistory before = view.memory().crashes().in(view.state().lastEpoch());
+        CrashHistory history = facts.isPrimary() ? before.runningAsPrimary() : before;
+        // Backends that outlive their postmaster are killed, too, but the postmaster has crashed before that.
+        boolean isKill =
+                action == NodeAction.END_AT_ONCE && view.memory().orphaned().isEmpty();
+        if (isKill || facts.standing() == Standing.MINE_PASSED) {
+            return history.killed();
+        }
+        if (action == NodeAction.PROMOTE) {
+            return history.promoting(
+                    view.state().lease().orElseThrow(), view.state().primary().isEmpty());
+        }
+        return action == NodeAction.START_FENCED && restartsInPlace(facts) ? history.restarting() : history;
+    }
+
+    static boolean isRestartPreferred(NodeView view) {
+        boolean isAsync = view.state().settings().durability() == Durability.ASYNC;
+        return actionAfterCrash(view)
+                        .filter(action -> action == Action.RESTART || (action == Action.AUTO && isAsync))
+                        .isPresent()
+                && FactReadings.canHandOver(view);
+    }
+
+    static boolean wouldLeaveNoStandby(NodeView view) {
+        return actionAfterCrash(view)
+                .filter(Action.AUTO::equals)
+                .flatMap(action -> FactReadings.successor(view))
+                .filter(successor -> !FactReadings.hasStandbyBesides(view, successor))
+                .isPresent();
+    }
+
+    static boolean followsFailover(NodeView view) {
+        return actionAfterCrash(view).filter(Action.AUTO::equals).isPresent()
+                && view.memory().crashes().isFailoverRecent()
+                && FactReadings.canHandOver(view);
+    }
+
+    /** Returns the configured action if the server has crashed, there is time left to restart it, and no operator has asked for another primary. */
+    private static Optional<Action> actionAfterCrash(NodeView view) {
+        CrashHistory history = view.memory().crashes();
+        boolean mayRestart = view.server().process() == ServerProcess.DOWN
+                && !history.wasKilled()
+                && !history.isRestartOverdue()
+                && view.state().switchover().isEmpty();
+        return mayRestart ? Optional.of(history.policy().action()) : Optional.empty();
+    }
+
+    /** Returns false while no standby can take over, because a slow restart is then the fastest way to a primary. */
+    static boolean isRestartOverdue(NodeView view) {
+        CrashHistory history = view.memory().crashes();
+        boolean hasCrashedAgain = view.server().process() == ServerProcess.DOWN
+                && view.memory().operation().isEmpty();
+        return history.isRestartOverdue()
+                && (history.isRestarting() || hasCrashedAgain)
+                && FactReadings.successor(view).isPresent();
+    }
+}
