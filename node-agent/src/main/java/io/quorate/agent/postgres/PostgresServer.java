@@ -21,7 +21,8 @@ import java.util.function.BooleanSupplier;
  * This node's PostgreSQL. Every start comes up in recovery behind the standing fence, without an upstream and closed to clients.
  *
  * <p>Operations block, are called one at a time from the agent's operation thread, and end within the deadline that they are given
- * (a failure says that it passed). {@link #observe} and {@link #endAtOnce} may be called from any thread, also during an operation.
+ * (a failure says that it passed). For a start, a promotion, a checkpoint and a stop, the deadline limits only the time without progress.
+ * {@link #observe} and {@link #endAtOnce} may be called from any thread, also during an operation.
  * No method throws for what can go wrong outside: it returns {@link ActionResult.Failed}.
  */
 public interface PostgresServer {
@@ -44,6 +45,11 @@ public interface PostgresServer {
 
     /** One look; answers within about a second, whatever the server does. */
     ServerObservation observe();
+
+    /** Returns whether the server is starting and its recovery has made progress in the last seconds. Never blocks; any thread. */
+    default boolean isRecoveryAdvancing() {
+        return false;
+    }
 
     /** What people should know and nothing has failed of, such as settings that have no effect. Any thread. */
     List<String> problems();
@@ -131,6 +137,11 @@ public interface PostgresServer {
      */
     ActionResult<Void> checkpoint(Duration deadline);
 
+    /** Does the same, but also fails as soon as {@code mayContinue} returns false. */
+    default ActionResult<Void> checkpoint(Duration deadline, BooleanSupplier mayContinue) {
+        return checkpoint(deadline);
+    }
+
     /**
      * Sessions for whose end a stop would wait in vain, as far as that shows while the server runs: each in a call that PostgreSQL cannot
      * interrupt. For people; empty when there are none.
@@ -145,11 +156,21 @@ public interface PostgresServer {
      */
     ActionResult<WalPosition> shutDown(Duration deadline);
 
+    /** Does the same, but also gives up as soon as {@code mayContinue} returns false. */
+    default ActionResult<WalPosition> shutDown(Duration deadline, BooleanSupplier mayContinue) {
+        return shutDown(deadline);
+    }
+
     /**
      * Fast stop; standbys that stream receive the shutdown record. Returns where the WAL ends. A server that does not stop is ended, and it
      * fails.
      */
     ActionResult<WalPosition> stopFast(Duration deadline);
+
+    /** Does the same, but also gives up as soon as {@code mayContinue} returns false. */
+    default ActionResult<WalPosition> stopFast(Duration deadline, BooleanSupplier mayContinue) {
+        return stopFast(deadline);
+    }
 
     /**
      * Whether the upstream's WAL goes on where that of this standby ends, and why it does not stream. Asks as the standby's receiver does, and

@@ -76,6 +76,7 @@ class ArchitectureTest {
                         ".archive",
                         ".upkeep",
                         ".slots",
+                        ".progress",
                         ".lifecycle",
                         ".restore",
                         ".rejoin",

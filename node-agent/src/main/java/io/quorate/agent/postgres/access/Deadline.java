@@ -14,16 +14,23 @@ import java.util.function.Supplier;
  * operation makes progress ({@link #afterStall}). Thread-safe.
  */
 public final class Deadline {
-    private static final Duration LONGEST_MEASUREMENT_INTERVAL = Duration.ofMillis(500);
+    private static final Duration USUAL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
 
     private final Duration length;
     private final Optional<Progress> progress;
     private final Consumer<ProcessHandle> onProgramStart;
+    private final Optional<Deadline> parent;
     private volatile long endNanos;
     private long nextMeasurementNanos;
     private Optional<?> lastValue = Optional.empty();
 
-    private Deadline(Duration length, Optional<Progress> progress, Consumer<ProcessHandle> onProgramStart) {
+    private Deadline(
+            Duration length,
+            Optional<Progress> progress,
+            Consumer<ProcessHandle> onProgramStart,
+            Optional<Deadline> parent) {
+        this.parent = parent;
         this.onProgramStart = onProgramStart;
         this.length = length;
         this.progress = progress;
@@ -32,7 +39,7 @@ public final class Deadline {
     }
 
     public static Deadline in(Duration duration) {
-        return new Deadline(duration, Optional.empty(), started -> {});
+        return new Deadline(duration, Optional.empty(), started -> {}, Optional.empty());
     }
 
     /**
@@ -41,13 +48,21 @@ public final class Deadline {
      * {@link #await}, {@link PostgresPrograms} and {@link ServerSession#executeLong} do that.
      */
     public static Deadline afterStall(Duration limit, Progress progress) {
-        return new Deadline(limit, Optional.of(progress), started -> {});
+        return new Deadline(limit, Optional.of(progress), started -> {}, Optional.empty());
     }
 
-    /** Returns a new deadline of the same length that starts now and is also extended by the given progress. */
+    /**
+     * Returns a new deadline of the same length that starts now and is also extended by the given progress. That progress extends this deadline
+     * too, so the steps after a long one still have their time.
+     */
     public Deadline extendedBy(Progress more) {
-        return new Deadline(
-                length, Optional.of(progress.map(own -> own.or(more)).orElse(more)), onProgramStart);
+        Progress combined = progress.map(own -> own.or(more)).orElse(more);
+        return new Deadline(length, Optional.of(combined), onProgramStart, Optional.of(this));
+    }
+
+    /** Returns a fixed deadline of the same length that starts now. */
+    public Deadline restarted() {
+        return in(length);
     }
 
     /**
@@ -58,7 +73,7 @@ public final class Deadline {
         AtomicReference<Optional<ProcessHandle>> program = new AtomicReference<>(Optional.empty());
         Progress work =
                 new ProcessWork(() -> program.get().map(ProcessWork::treeOf).orElse(List.of()));
-        return new Deadline(limit, Optional.of(work), started -> program.set(Optional.of(started)));
+        return new Deadline(limit, Optional.of(work), started -> program.set(Optional.of(started)), Optional.empty());
     }
 
     /** Applies this deadline to a program that has just started. */
@@ -79,11 +94,22 @@ public final class Deadline {
         }
         Optional<?> value = measured.measure();
         long now = System.nanoTime();
-        nextMeasurementNanos = now + Math.min(LONGEST_MEASUREMENT_INTERVAL.toNanos(), length.toNanos() / 10);
+        nextMeasurementNanos = now + measurementIntervalNanos();
         if (value.isPresent() && !value.equals(lastValue)) {
             lastValue = value;
-            endNanos = now + length.toNanos();
+            extendTo(now + length.toNanos());
         }
+    }
+
+    private void extendTo(long end) {
+        endNanos = end;
+        parent.ifPresent(outer -> outer.extendTo(end));
+    }
+
+    /** A measurement may scan {@code /proc}, so long limits are measured less often. */
+    private long measurementIntervalNanos() {
+        long usual = Math.min(USUAL_INTERVAL.toNanos(), length.toNanos() / 10);
+        return Math.max(usual, Math.min(LONGEST_INTERVAL.toNanos(), length.toNanos() / 600));
     }
 
     public boolean hasPassed() {

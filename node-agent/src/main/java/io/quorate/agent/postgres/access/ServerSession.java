@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.access;
 
+import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -98,10 +99,11 @@ public final class ServerSession implements AutoCloseable {
      * Runs a statement that may take as long as the deadline is extended, such as CHECKPOINT. Unlike {@link #execute} it can be interrupted.
      * The connection is closed if the deadline passes or the thread is interrupted. The statement runs on the thread {@code long-statement}.
      */
-    public void executeLong(String sql, Deadline deadline) throws SQLException, OperationFailed, InterruptedException {
-        execute("SET statement_timeout = 0");
+    public void executeLong(String sql, Deadline deadline, Poll whileWaiting)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
         connection.setNetworkTimeout(Runnable::run, 0);
         FutureTask<Boolean> statement = new FutureTask<>(() -> {
+            execute("SET statement_timeout = 0");
             execute(sql);
             return true;
         });
@@ -113,13 +115,20 @@ public final class ServerSession implements AutoCloseable {
                 if (deadline.hasPassed()) {
                     throw new OperationFailed(sql + " did not finish " + deadline.describe());
                 }
+                whileWaiting.run();
             }
         } finally {
             if (!statement.isDone()) {
                 connection.abort(Runnable::run);
             }
         }
-        setLimit(deadline, true);
+        setLimit(deadline.restarted(), true);
+    }
+
+    /** Runs every 100 ms while a long statement executes. An exception abandons the statement. */
+    @FunctionalInterface
+    public interface Poll {
+        void run() throws IOException, SQLException, OperationFailed, InterruptedException;
     }
 
     private static boolean hasFinished(FutureTask<Boolean> statement) throws SQLException, InterruptedException {

@@ -187,13 +187,24 @@ public final class LiveSettings {
     }
 
     /**
+     * Writes parameters that override the configured ones until the next start or {@link #reload}, so they do not outlast an agent that was
+     * killed. An empty text removes them. The first line of the file is the value that a concurrent reload waits for.
+     */
+    public synchronized void writeTemporary(String parameters) throws IOException {
+        String token = Files.readString(files.reload()).lines().findFirst().orElse("");
+        writer.writeForThisRun(files.reload(), token + "\n" + parameters);
+    }
+
+    /**
      * Makes the server read its files again, and waits until it has: the session sees a value that was written for this reload.
      * A setting that cannot be read makes PostgreSQL refuse the whole reload, and fails the operation.
      */
     public void reload(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         String token = UUID.randomUUID().toString();
-        writer.writeForThisRun(files.reload(), ConfigText.setting(RELOAD_SETTING, token));
+        synchronized (this) {
+            writer.writeForThisRun(files.reload(), ConfigText.setting(RELOAD_SETTING, token));
+        }
         session.execute("SELECT pg_reload_conf()");
         Deadline limit = deadline.atMost(Duration.ofSeconds(5));
         while (!token.equals(session.text("SELECT current_setting('" + RELOAD_SETTING + "')"))) {

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SyncList;
+import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.SyncSet;
@@ -106,7 +107,7 @@ public final class CommitWaits {
         String moment = awaitNewConnection(wanted, deadline);
         endOlder(session, moment, deadline);
         if (!isWaitingOn && !wanted.list().isEmpty()) {
-            session.execute("CHECKPOINT");
+            Checkpoints.runImmediate(on, session, deadline);
             on.live().writeStandbys(wanted.list(), true);
         }
         proof = Optional.of(wanted);

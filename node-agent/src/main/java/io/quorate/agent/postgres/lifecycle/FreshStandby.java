@@ -21,7 +21,7 @@ final class FreshStandby {
     private static final Logger LOG = LoggerFactory.getLogger(FreshStandby.class);
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
 
-    /** What has come since the last restart point is replayed once more; to give up on that would be to begin it anew. */
+    /** How long the replay from the last restartpoint may make no progress. */
     static final Duration REPLAY = Duration.ofMinutes(10);
 
     private final ServerContext on;

@@ -4,12 +4,14 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.archive.Archiver;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.agent.process.ProcessStatus;
 import io.quorate.agent.process.ProgramRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,13 +39,20 @@ final class LastArchiving {
         this.on = on;
     }
 
-    /** Returns when the server is down, or has been told to end at once. */
-    void await() throws OperationFailed, InterruptedException {
-        Deadline end = Deadline.in(LONGEST);
+    /** Returns when the server is down or was told to stop immediately. Standbys that are still receiving WAL extend the wait. */
+    void await(BooleanSupplier mayExtend) throws OperationFailed, InterruptedException {
+        Deadline fixed = Deadline.in(LONGEST);
+        try (ServerWork senders = ServerWork.ofWalSenders(on)) {
+            Deadline extended = senders.extend(Deadline.in(LONGEST));
+            awaitUntil(() -> (mayExtend.getAsBoolean() ? extended : fixed).hasPassed());
+        }
+    }
+
+    private void awaitUntil(BooleanSupplier isOverdue) throws OperationFailed, InterruptedException {
         while (!on.processes().all().isEmpty()) {
             Optional<ProcessHandle> command = command();
             boolean isAlone = !isSending();
-            if (end.hasPassed()
+            if (isOverdue.getAsBoolean()
                     || (isAlone && command.filter(LastArchiving::hangs).isPresent())) {
                 endNow(command);
                 return;

@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -44,28 +46,34 @@ final class PromotableStandby {
         }
         if (!staying.isEmpty()) {
             WalPosition unused = new FreshStandby(on).make(staying, replayed);
-            try (ServerSession session = on.sessions().openQuickly(deadline)) {
+            try (ServerSession session = on.sessions().openQuickly(deadline.restarted())) {
                 awaitReplay(session, isLeaseSafe);
             }
         }
     }
 
-    private static void awaitReplay(ServerSession session, BooleanSupplier isLeaseSafe)
+    /** The replay position does not move during one long record, such as CREATE DATABASE, so the work of the startup process counts too. */
+    private void awaitReplay(ServerSession session, BooleanSupplier isLeaseSafe)
             throws SQLException, OperationFailed, InterruptedException {
-        Optional<Lsn> last = Optional.empty();
-        Deadline patience = Deadline.in(LONGEST_STANDSTILL);
+        try (ServerWork work = ServerWork.of(on, "replay before promotion")) {
+            awaitReplay(session, isLeaseSafe, work);
+        }
+    }
+
+    private static void awaitReplay(ServerSession session, BooleanSupplier isLeaseSafe, ServerWork work)
+            throws SQLException, OperationFailed, InterruptedException {
+        AtomicReference<Optional<Lsn>> last = new AtomicReference<>(Optional.empty());
+        Deadline patience = work.extend(Deadline.afterStall(LONGEST_STANDSTILL, last::get));
         // What is delayed on purpose is replayed at once when a promotion is asked for: such a standby is promoted only
         // where somebody names it.
         for (SessionLook look = promotable(session);
                 !look.isLocalReplayFinished() && !look.isReplayDelayed();
                 look = promotable(session)) {
-            if (!look.replayLsn().equals(last)) {
-                last = look.replayLsn();
-                patience = Deadline.in(LONGEST_STANDSTILL);
-            }
+            last.set(look.replayLsn());
             if (patience.hasPassed()) {
                 throw new OperationFailed("not promoted: the replay has stood still at "
-                        + last.map(Lsn::toString).orElse("an unknown place") + " for " + LONGEST_STANDSTILL.toSeconds()
+                        + last.get().map(Lsn::toString).orElse("an unknown place") + " for "
+                        + LONGEST_STANDSTILL.toSeconds()
                         + " s");
             }
             if (!isLeaseSafe.getAsBoolean()) {

@@ -10,6 +10,8 @@ import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.progress.Checkpoints;
+import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.agent.postgres.slots.SlotSuccession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -30,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /** Promotes onto one reserved timeline, through the fence, while the lease is safe. */
 public final class PromotionRun {
     private static final Logger LOG = LoggerFactory.getLogger(PromotionRun.class);
-    private static final Duration CHECKPOINT_LIMIT = Duration.ofMinutes(10);
+    private static final Duration CHECKPOINT_STALL = Duration.ofMinutes(10);
 
     /** Standbys attach and clients are let in meanwhile: both wait for the same disk. */
     private static final Duration BEFORE_CHECKPOINT = Duration.ofMillis(400);
@@ -39,23 +41,26 @@ public final class PromotionRun {
 
     private final ServerContext on;
     private final CommitWaits waits;
+    private final Checkpoints checkpoints;
     private final FencePassage passage;
 
-    public PromotionRun(ServerContext on, CommitWaits waits) {
+    public PromotionRun(ServerContext on, CommitWaits waits, Checkpoints checkpoints) {
+        this.checkpoints = checkpoints;
         this.on = on;
         this.waits = waits;
         this.passage = new FencePassage(on);
     }
 
-    /** @param limit for the promotion itself; a replay before it has as long as it takes */
+    /** @param limit how long each step of the promotion may make no progress */
     public Promoted run(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration limit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         ServerLog log = new ServerLog(on.files());
         long before = log.written();
-        try (SlotSuccession slots = new SlotSuccession(on)) {
+        try (SlotSuccession slots = new SlotSuccession(on);
+                ServerWork work = ServerWork.of(on, "promotion")) {
             restartWhereItsEndIsHidden(Deadline.in(limit));
             new PromotableStandby(on).make(isLeaseSafe, Deadline.in(limit));
-            Deadline deadline = Deadline.in(limit);
+            Deadline deadline = work.extend(Deadline.in(limit));
             LoweredPromotion lowered = new LoweredPromotion(on, waits);
             if (!lowered.isDue(deadline) || !lowered.run(timeline, epoch, set, isLeaseSafe, deadline)) {
                 promote(timeline, epoch, set, isLeaseSafe, deadline);
@@ -181,9 +186,11 @@ public final class PromotionRun {
 
     private void checkpoint() {
         LockSupport.parkNanos(BEFORE_CHECKPOINT.toNanos());
-        try (ServerSession session = on.sessions().open(Deadline.in(CHECKPOINT_LIMIT))) {
-            session.execute("CHECKPOINT");
-        } catch (SQLException e) {
+        try {
+            checkpoints.runAfterPromotion(Deadline.in(CHECKPOINT_STALL));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (IOException | SQLException | OperationFailed e) {
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("reason", e.getMessage())

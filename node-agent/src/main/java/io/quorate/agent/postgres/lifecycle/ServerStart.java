@@ -17,6 +17,7 @@ import io.quorate.agent.postgres.config.SessionLook;
 import io.quorate.agent.postgres.config.SettingsInstallation;
 import io.quorate.agent.postgres.config.SyncList;
 import io.quorate.agent.postgres.entry.RefusedByServer;
+import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.agent.postgres.slots.SlotCopies;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -51,7 +52,14 @@ public final class ServerStart {
         this.serverLog = new ServerLog(on.files());
     }
 
-    public WalPosition run(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    /** The deadline is extended for as long as the recovery makes progress. */
+    public WalPosition run(Deadline stall) throws IOException, OperationFailed, InterruptedException {
+        try (ServerWork work = ServerWork.of(on, "recovery")) {
+            return startAndReplay(work.extend(stall));
+        }
+    }
+
+    private WalPosition startAndReplay(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         requireWhole();
         if (on.processes().postmaster().isPresent()) {
             Optional<WalPosition> position =
@@ -151,7 +159,10 @@ public final class ServerStart {
         prepare(deadline);
         on.live().writeCopying(upstream);
         long logSize = serverLog.size();
-        launch(process -> awaitConsistent(process, logSize, deadline), deadline);
+        try (ServerWork work = ServerWork.of(on, "recovery")) {
+            Deadline extended = work.extend(deadline);
+            launch(process -> awaitConsistent(process, logSize, extended), extended);
+        }
     }
 
     /**
@@ -165,10 +176,13 @@ public final class ServerStart {
         boolean unused = on.live().writeEpoch(epoch);
         long logSize = serverLog.size();
         Process process = launch(false, Optional.empty());
-        deadline.await(
-                "for the recovery to begin",
-                POLL,
-                () -> requireAlive(process, logSize) && StartPhase.isUnseenStandby(on.files()));
+        try (ServerWork work = ServerWork.of(on, "recovery")) {
+            work.extend(deadline)
+                    .await(
+                            "for the recovery to begin",
+                            POLL,
+                            () -> requireAlive(process, logSize) && StartPhase.isUnseenStandby(on.files()));
+        }
     }
 
     private boolean awaitConsistent(Process process, long logSize, Deadline deadline)

@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,11 +27,19 @@ public final class ServerStop {
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
 
     private final ServerContext on;
+    private final BooleanSupplier mayContinue;
     private byte[] lastControl = {};
     private Optional<ControlData> shutDownData = Optional.empty();
 
+    /** Waits for as long as the shutdown makes progress. The deadlines of the methods limit only the time without progress. */
     public ServerStop(ServerContext on) {
+        this(on, () -> true);
+    }
+
+    /** @param mayContinue false ends the wait even if the shutdown makes progress, for a time limit that the operator has set */
+    public ServerStop(ServerContext on, BooleanSupplier mayContinue) {
         this.on = on;
+        this.mayContinue = mayContinue;
     }
 
     /** Ends it in order, or else the hard way: its next start then recovers. Does nothing when it is down already. */
@@ -38,8 +48,8 @@ public final class ServerStop {
             return;
         }
         try {
-            shutDown(deadline);
-            new LastArchiving(on).await();
+            awaitShutdown(deadline);
+            new LastArchiving(on).await(mayContinue);
         } catch (OperationFailed e) {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
@@ -53,22 +63,30 @@ public final class ServerStop {
     }
 
     /**
-     * Returns when the data are shut down, or the server is down. What archives them may go on; {@link #run} ends that.
+     * Returns the {@link #endOfWal} when the data are shut down, or the server is down. What archives them may go on; {@link #run} ends that.
      *
      * @throws OperationFailed naming who holds it up; the server is on its way down all the same
      */
-    public void shutDown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    public WalPosition shutDown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        awaitShutdown(deadline);
+        return endOfWal(deadline);
+    }
+
+    private void awaitShutdown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         if (on.processes().all().isEmpty()) {
             return;
         }
         StoppingSessions sessions = StoppingSessions.of(on, deadline);
         on.programs()
                 .output("pg_ctl", List.of("stop", "-D", on.files().data().toString(), "-m", "fast", "-W"), deadline);
-        while (!isDown() && !isShutDown(deadline)) {
-            if (deadline.hasPassed() || sessions.areStaying()) {
-                throw new OperationFailed("PostgreSQL does not stop" + sessions.whoStays());
+        try (ServerWork work = ServerWork.of(on, "shutdown")) {
+            Deadline stall = work.extend(deadline.extendedBy(sessions.progress()));
+            while (!isDown() && !isShutDown(stall)) {
+                if (sessions.areStaying() || stall.hasPassed() || !mayContinue.getAsBoolean()) {
+                    throw new OperationFailed("PostgreSQL does not stop" + sessions.whoStays());
+                }
+                Thread.sleep(POLL.toMillis());
             }
-            Thread.sleep(POLL.toMillis());
         }
     }
 

@@ -4,6 +4,8 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProcessStatus;
+import io.quorate.agent.process.ProcessWork;
+import io.quorate.agent.process.Progress;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -17,9 +19,10 @@ import java.util.stream.Collectors;
 
 /** Those for whose end a stop of the server waits before it shuts the data down. */
 final class StoppingSessions {
-    /** Since the last one has left: it takes moments, and somewhat longer to remove the files of what was not committed. */
+    /** How long the remaining processes may neither exit nor work. Dropping temporary tables and removing files count as work. */
     private static final Duration LONGEST_GOODBYE = Duration.ofSeconds(3);
 
+    private static final int MOST_MEASURED = 50;
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final Duration ONE_ANSWER = Duration.ofSeconds(1);
 
@@ -30,7 +33,8 @@ final class StoppingSessions {
     private final ServerContext on;
     private final Map<Long, String> known;
     private Set<Long> left = Set.of();
-    private Deadline patience = Deadline.in(LONGEST_GOODBYE);
+    private long changes;
+    private final Deadline patience = Deadline.afterStall(LONGEST_GOODBYE, exitsOr(new ProcessWork(this::remaining)));
     private Deadline nextLook = Deadline.in(LOOK);
 
     private StoppingSessions(ServerContext on, Map<Long, String> known) {
@@ -53,7 +57,25 @@ final class StoppingSessions {
         return new StoppingSessions(on, known);
     }
 
-    /** Nobody has left for a while, and somebody is still there. */
+    /**
+     * Returns what extends the time limit of the whole shutdown: processes that exit or do I/O. Computation alone does not, because a function
+     * that never checks for interrupts computes forever.
+     */
+    Progress progress() {
+        Progress exits = () -> Optional.of(left);
+        return exits.or(ProcessWork.ofInputAndOutput(this::remaining));
+    }
+
+    private Progress exitsOr(Progress work) {
+        return work.or(() -> Optional.of(changes));
+    }
+
+    /** Returns a sample, because there may be thousands and the shutdown is held up by the last few. */
+    private List<Long> remaining() {
+        return left.stream().sorted().limit(MOST_MEASURED).toList();
+    }
+
+    /** Returns whether processes remain that have neither exited nor worked for a while. */
     boolean areStaying() {
         if (nextLook.hasPassed()) {
             nextLook = Deadline.in(LOOK);
@@ -61,7 +83,7 @@ final class StoppingSessions {
             on.processes().postmaster().ifPresent(now::remove);
             now.removeIf(pid -> OTHERS.matcher(title(pid)).find());
             if (now.isEmpty() || !now.equals(left)) {
-                patience = Deadline.in(LONGEST_GOODBYE);
+                changes++;
             }
             left = now;
         }

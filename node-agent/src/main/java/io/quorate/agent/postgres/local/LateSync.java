@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.progress.Checkpoints;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -60,16 +61,18 @@ final class LateSync {
                     .output(
                             "initdb",
                             List.of("--sync-only", "-D", on.files().data().toString()),
-                            Deadline.in(LONGEST));
+                            Deadline.afterIdleProgram(LONGEST));
         } catch (OperationFailed e) {
             throw new IOException(
                     "what was written with fsync=off is not known to be on the disk: " + e.getMessage(), e);
         }
     }
 
-    private void checkpoint() throws SQLException {
+    private void checkpoint() throws IOException, SQLException, InterruptedException {
         try (ServerSession session = on.sessions().open(Deadline.in(LONGEST))) {
-            session.execute("CHECKPOINT");
+            Checkpoints.runImmediate(on, session, Deadline.in(LONGEST));
+        } catch (OperationFailed e) {
+            throw new IOException("could not flush what was written with fsync=off: " + e.getMessage(), e);
         }
     }
 

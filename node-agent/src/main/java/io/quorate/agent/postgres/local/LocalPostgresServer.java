@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.DoubtSteps;
@@ -31,6 +32,8 @@ import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.lifecycle.UnendingSessions;
 import io.quorate.agent.postgres.lifecycle.UpstreamQuestion;
 import io.quorate.agent.postgres.lifecycle.UpstreamSwitch;
+import io.quorate.agent.postgres.progress.Checkpoints;
+import io.quorate.agent.postgres.progress.RecoveryWatch;
 import io.quorate.agent.postgres.rejoin.CloneRun;
 import io.quorate.agent.postgres.rejoin.IncompleteClone;
 import io.quorate.agent.postgres.rejoin.Initialisation;
@@ -38,7 +41,6 @@ import io.quorate.agent.postgres.rejoin.RewindRun;
 import io.quorate.agent.postgres.rejoin.UpgradePlaces;
 import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.agent.postgres.upkeep.ClusterRoles;
-import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
 import io.quorate.agent.process.ServerProcesses;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
@@ -66,6 +68,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     private final OwnData own;
     private final ServerObserver observer;
     private final CommitWaits waits;
+    private final Checkpoints checkpoints;
+    private final RecoveryWatch recovery;
 
     /** No program of an earlier agent, or of an earlier operation, can be left. */
     private volatile boolean isNoProgramLeft;
@@ -87,6 +91,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         this.own = own;
         this.observer = new ServerObserver(on, own);
         this.waits = new CommitWaits(on);
+        this.checkpoints = new Checkpoints(on);
+        this.recovery = new RecoveryWatch(on);
     }
 
     /** Brings the settings that are the same on all nodes to this server. */
@@ -135,7 +141,14 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ServerObservation observe() {
-        return observer.observe();
+        ServerObservation seen = observer.observe();
+        recovery.observe(seen.process() == ServerProcess.STARTING);
+        return seen;
+    }
+
+    @Override
+    public boolean isRecoveryAdvancing() {
+        return recovery.isAdvancing();
     }
 
     @Override
@@ -195,7 +208,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<Promoted> promote(
             Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration deadline) {
-        PromotionRun promotion = new PromotionRun(on, waits);
+        PromotionRun promotion = new PromotionRun(on, waits, checkpoints);
         return attempt("promote", deadline, unused -> promotion.run(timeline, epoch, set, isLeaseSafe, deadline));
     }
 
@@ -236,13 +249,12 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<Void> checkpoint(Duration deadline) {
-        return inSession("checkpoint", deadline, (session, limit) -> {
-            List<String> obstacles = PreloadedLibraries.obstaclesToStart(session);
-            if (!obstacles.isEmpty()) {
-                throw new OperationFailed(String.join("; ", obstacles));
-            }
-            session.execute("CHECKPOINT");
-        });
+        return checkpoint(deadline, () -> true);
+    }
+
+    @Override
+    public ActionResult<Void> checkpoint(Duration deadline, BooleanSupplier mayContinue) {
+        return attemptVoid("checkpoint", deadline, limit -> checkpoints.runBeforeStop(limit, mayContinue));
     }
 
     @Override
@@ -252,16 +264,22 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<WalPosition> shutDown(Duration deadline) {
-        ServerStop stop = new ServerStop(on);
-        return attempt("stop", deadline, limit -> {
-            stop.shutDown(limit);
-            return stop.endOfWal(limit);
-        });
+        return shutDown(deadline, () -> true);
+    }
+
+    @Override
+    public ActionResult<WalPosition> shutDown(Duration deadline, BooleanSupplier mayContinue) {
+        return attempt("stop", deadline, new ServerStop(on, mayContinue)::shutDown);
     }
 
     @Override
     public ActionResult<WalPosition> stopFast(Duration deadline) {
-        ServerStop stop = new ServerStop(on);
+        return stopFast(deadline, () -> true);
+    }
+
+    @Override
+    public ActionResult<WalPosition> stopFast(Duration deadline, BooleanSupplier mayContinue) {
+        ServerStop stop = new ServerStop(on, mayContinue);
         return attempt("stop", deadline, limit -> {
             stop.run(limit);
             return stop.endOfWal(limit);

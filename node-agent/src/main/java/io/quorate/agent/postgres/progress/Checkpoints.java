@@ -1,0 +1,111 @@
+package io.quorate.agent.postgres.progress;
+
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Writes out the dirty buffers of a server that clients are using. An immediate checkpoint can saturate the disk, so that WAL flushes and the
+ * Raft log wait behind it until the lease expires. Paced checkpoints therefore run first, for as long as each leaves clearly less to write than
+ * the one before. An immediate checkpoint then writes the rest. Thread-safe.
+ */
+public final class Checkpoints {
+    /** Takes about a second on the slowest disks in use. */
+    private static final long SMALL_BYTES = 16 << 20;
+
+    private static final double REQUIRED_REDUCTION = 0.7;
+
+    /**
+     * Estimates the dirty buffers from the WAL since the last checkpoint, which contains an image of every page that was changed. Returns 0 on a
+     * standby, where a restartpoint cannot be paced.
+     */
+    private static final String DIRTY_BYTES = "SELECT CASE WHEN pg_is_in_recovery() THEN 0 ELSE least("
+            + "pg_current_wal_insert_lsn() - redo_lsn, pg_size_bytes(current_setting('shared_buffers')))::bigint END"
+            + " FROM pg_control_checkpoint()";
+
+    private final ServerContext on;
+    private final AtomicLong stops = new AtomicLong();
+    private final ReentrantLock running = new ReentrantLock();
+
+    public Checkpoints(ServerContext on) {
+        this.on = on;
+    }
+
+    /**
+     * Runs the checkpoint before a planned stop, and cancels a {@link #runAfterPromotion} that is still running. Fails if the server would not
+     * start again.
+     *
+     * @param stall is extended for as long as the checkpointer works
+     * @param isWanted polled several times a second; false fails the operation, and PostgreSQL completes a running checkpoint at its own pace
+     */
+    public void runBeforeStop(Deadline stall, BooleanSupplier isWanted)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        try (ServerSession session = on.sessions().openQuickly(stall)) {
+            List<String> obstacles = PreloadedLibraries.obstaclesToStart(session);
+            if (!obstacles.isEmpty()) {
+                throw new OperationFailed(String.join("; ", obstacles));
+            }
+        }
+        stops.incrementAndGet();
+        run(stall, isWanted);
+    }
+
+    /** Runs the first checkpoint on a new timeline, unless the checkpoint before a stop takes its place. */
+    public void runAfterPromotion(Deadline stall)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        long before = stops.get();
+        run(stall, () -> stops.get() == before);
+    }
+
+    private void run(Deadline stall, BooleanSupplier isWanted)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        ServerSession.Poll requireWanted = () -> {
+            if (!isWanted.getAsBoolean()) {
+                throw new OperationFailed("cancelled before it completed");
+            }
+        };
+        running.lockInterruptibly();
+        try (ServerWork work = ServerWork.of(on, "checkpoint");
+                ServerSession session = on.sessions().open(stall.restarted())) {
+            Deadline deadline = work.extend(stall);
+            writeMostBuffers(session, deadline, requireWanted);
+            session.executeLong("CHECKPOINT", deadline, requireWanted);
+        } finally {
+            running.unlock();
+        }
+    }
+
+    private void writeMostBuffers(ServerSession session, Deadline deadline, ServerSession.Poll requireWanted)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        long dirty = Long.parseLong(session.text(DIRTY_BYTES));
+        if (dirty <= SMALL_BYTES || !PacedCheckpoint.isPossible(session)) {
+            return;
+        }
+        try (PacedCheckpoint paced = new PacedCheckpoint(on, session, deadline, requireWanted)) {
+            paced.finishRunning(dirty);
+            double limit = Double.POSITIVE_INFINITY;
+            dirty = Long.parseLong(session.text(DIRTY_BYTES));
+            while (dirty > SMALL_BYTES && dirty < limit) {
+                paced.run(dirty);
+                limit = dirty * REQUIRED_REDUCTION;
+                dirty = Long.parseLong(session.text(DIRTY_BYTES));
+            }
+        }
+    }
+
+    /** Runs an immediate checkpoint for as long as it makes progress. */
+    public static void runImmediate(ServerContext on, ServerSession session, Deadline stall)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        try (ServerWork work = ServerWork.of(on, "checkpoint")) {
+            session.executeLong("CHECKPOINT", work.extend(stall), () -> {});
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.quorate.agent.postgres.progress;
+
+import io.quorate.agent.postgres.access.ConfigText;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.config.ServerContext;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs spread checkpoints on a primary at the rate that {@link CheckpointPace} chooses. Only the checkpointer is signalled to read each new
+ * {@code checkpoint_completion_target}, so client sessions do not reload their configuration. Closing restores the configured value.
+ */
+final class PacedCheckpoint implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(PacedCheckpoint.class);
+
+    private static final String TARGET = "checkpoint_completion_target";
+    private static final String CHECKPOINTER = " FROM pg_stat_activity WHERE backend_type = 'checkpointer'";
+
+    /** Waits for the WAL flush as a client's commit does. The agent's sessions do not wait for standbys. */
+    private static final String FLUSH = "SELECT pg_logical_emit_message(true, 'quorate', 'probe')";
+
+    private static final Duration TOLERATED_LATENCY = Duration.ofMillis(100);
+    private static final Duration INTERVAL = Duration.ofMillis(100);
+    private static final Duration RESTORE_LIMIT = Duration.ofSeconds(10);
+    private static final int BASELINE_FLUSHES = 3;
+    private static final int VERSION_WITH_BACKUP_START = 15;
+
+    private final ServerContext on;
+    private final ServerSession session;
+    private final Deadline deadline;
+    private final ServerSession.Poll requireWanted;
+    private final String checkpointer;
+    private final double configuredTarget;
+    private final Duration latencyLimit;
+
+    PacedCheckpoint(ServerContext on, ServerSession session, Deadline deadline, ServerSession.Poll requireWanted)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        this.on = on;
+        this.session = session;
+        this.deadline = deadline;
+        this.requireWanted = requireWanted;
+        this.checkpointer = session.text("SELECT pid" + CHECKPOINTER);
+        this.configuredTarget = Double.parseDouble(session.text("SHOW " + TARGET));
+        Duration baseline = flushLatency();
+        for (int i = 1; i < BASELINE_FLUSHES; i++) {
+            Duration latency = flushLatency();
+            baseline = latency.compareTo(baseline) < 0 ? latency : baseline;
+        }
+        this.latencyLimit = baseline.multipliedBy(2).plus(TOLERATED_LATENCY);
+    }
+
+    /** Returns false if the target was set with ALTER SYSTEM or on the command line, which override the agent's configuration files. */
+    static boolean isPossible(ServerSession session) throws SQLException {
+        boolean isOverridden = session.isTrue(
+                "SELECT source = 'command line' OR coalesce(sourcefile LIKE ?, false) FROM pg_settings WHERE name = ?",
+                "%/" + ServerFiles.AUTO_CONFIG,
+                TARGET);
+        if (isOverridden) {
+            LOG.atWarn()
+                    .log(
+                            "running an immediate checkpoint, because {} is set with ALTER SYSTEM or on the command line",
+                            TARGET);
+        }
+        return !isOverridden;
+    }
+
+    /** Speeds up a checkpoint that is already running, because a new one cannot start before it completes. */
+    void finishRunning(long dirtyBytes) throws IOException, SQLException, OperationFailed, InterruptedException {
+        CheckpointPace pace = new CheckpointPace(configuredTarget, dirtyBytes, latencyLimit);
+        String lastCompleted = lastCompleted();
+        while (session.isTrue("SELECT wait_event IS DISTINCT FROM 'CheckpointerMain'" + CHECKPOINTER)
+                && lastCompleted().equals(lastCompleted)) {
+            if (deadline.hasPassed()) {
+                throw new OperationFailed("the running checkpoint did not finish " + deadline.describe());
+            }
+            adjust(pace);
+            Thread.sleep(INTERVAL.toMillis());
+        }
+    }
+
+    private String lastCompleted() throws SQLException {
+        return session.text("SELECT checkpoint_lsn FROM pg_control_checkpoint()");
+    }
+
+    /** Starting a base backup is the only way to request a spread checkpoint. The backup is aborted when its session is closed. */
+    void run(long dirtyBytes) throws IOException, SQLException, OperationFailed, InterruptedException {
+        boolean hasNewName = DataDirectoryLook.majorVersion(on.files().data()).orElse(0) >= VERSION_WITH_BACKUP_START;
+        String start = hasNewName
+                ? "SELECT pg_backup_start('quorate checkpoint', false)"
+                : "SELECT pg_start_backup('quorate checkpoint', false, false)";
+        CheckpointPace pace = new CheckpointPace(configuredTarget, dirtyBytes, latencyLimit);
+        setTarget(configuredTarget);
+        try (ServerSession backup = on.sessions().openNew(deadline)) {
+            backup.executeLong(start, deadline, () -> adjust(pace));
+        }
+    }
+
+    private void adjust(CheckpointPace pace) throws IOException, SQLException, OperationFailed, InterruptedException {
+        requireWanted.run();
+        setTarget(pace.next(flushLatency()));
+    }
+
+    private Duration flushLatency() throws IOException, SQLException, OperationFailed, InterruptedException {
+        long start = System.nanoTime();
+        session.executeLong(FLUSH, deadline, requireWanted);
+        return Duration.ofNanos(System.nanoTime() - start);
+    }
+
+    /** Without {@code checkpoint_flush_after} the kernel would collect the writes and send them to the disk all at once. */
+    private void setTarget(double target) throws IOException, OperationFailed, InterruptedException {
+        on.live()
+                .writeTemporary(ConfigText.setting(TARGET, String.format(Locale.ROOT, "%.9f", target))
+                        + ConfigText.setting("checkpoint_flush_after", "256kB"));
+        String unused = on.programs().output("pg_ctl", List.of("kill", "HUP", checkpointer), deadline);
+    }
+
+    /** Reloads the whole server, because another reload may have passed the temporary values to every process. */
+    @Override
+    public void close() throws IOException, OperationFailed {
+        on.live().writeTemporary("");
+        try {
+            on.programs().reload(Deadline.in(RESTORE_LIMIT));
+        } catch (InterruptedException e) {
+            // The next reload restores the configured values.
+            Thread.currentThread().interrupt();
+        }
+    }
+}
