@@ -132,8 +132,8 @@ postgres:
 
   # WAL that only this node had is copied before a rewind discards it. The copies take at most this much; beyond it the oldest go. What
   # alone is more is not rewound: a clone follows, which keeps the whole data directory.
-  # Unit: size (kB, MB, GB, TB). Default: 4GB.
-  divergent_wal_quota: 4GB
+  # Unit: size (kB, MB, GB, TB). Default: 16GB.
+  divergent_wal_quota: 16GB
 
 # The right to be primary. The holder stops writing at duration minus margin after the last renewal that a majority logged.
 lease:

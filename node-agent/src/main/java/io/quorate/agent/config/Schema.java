@@ -58,7 +58,7 @@ final class Schema {
             Setting.defaulted("postgres.application_database", Format.IDENTIFIER, "app");
     static final Setting<Boolean> POSTGRES_ADOPT = Setting.defaulted("postgres.adopt", Format.SWITCH, "false");
     static final Setting<Long> POSTGRES_DIVERGENT_WAL_QUOTA =
-            Setting.defaulted("postgres.divergent_wal_quota", Format.size(64L << 20), "4GB");
+            Setting.defaulted("postgres.divergent_wal_quota", Format.size(64L << 20), "16GB");
 
     static final Setting<Path> HOOKS_ON_ROLE_CHANGE =
             Setting.optional("hooks.on_role_change", Format.PATH, "none, no program is called");

@@ -3,6 +3,7 @@ package io.quorate.agent.decision;
 import io.quorate.agent.decision.NodeFacts.Server;
 import io.quorate.agent.decision.NodeFacts.Standing;
 import io.quorate.agent.decision.sync.SyncWork;
+import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerProcess;
 import java.util.function.BiPredicate;
@@ -100,6 +101,12 @@ public enum Fact {
             "no other node answers",
             (view, sync) -> view.memory().hearing().isUnheard()),
     REWIND_TRIED(Scope.OTHER_NODES, "", (view, sync) -> view.memory().rewindTried()),
+    REWIND_RESUMABLE(
+            Scope.OTHER_NODES_UNFINISHED,
+            "its interrupted rewind can be resumed",
+            (view, sync) -> view.memory().canResumeRewind()
+                    && view.server().dataDirectory() == DataDirectory.UNFINISHED
+                    && view.server().process() == ServerProcess.DOWN),
     FENCE_STANDS(Scope.EVERYBODY, "", (view, sync) -> view.server().fenceStands()),
     ADMITS_CLIENTS(Scope.HOLDER, "", (view, sync) -> view.server().admitsClients()),
     SLOTS_DUE(Scope.HOLDER, "", (view, sync) -> view.memory().slotsAreDue()),
@@ -159,6 +166,7 @@ public enum Fact {
         MAY_WRITE((standing, server) -> standing.isMine() || standing == Standing.NOT_TOLD_SAFE),
         OTHER_NODES((standing, server) -> !standing.isMine()),
         OTHER_NODES_DOWN((standing, server) -> !standing.isMine() && server == Server.DOWN),
+        OTHER_NODES_UNFINISHED((standing, server) -> !standing.isMine() && server == Server.UNFINISHED),
         BESIDE_HOLDER((standing, server) -> standing == Standing.OTHERS),
         /** Only together with {@link #PRIMARY_RECORDED}. */
         BESIDE_PRIMARY((standing, server) -> standing == Standing.OTHERS),

@@ -29,6 +29,15 @@ final class FollowerRules {
                     facts -> facts.identity() == Identity.FORMER,
                     NodeAction.WAIT),
             new NodeRule(
+                    "N75",
+                    "a rewind was interrupted and a primary is up: resume the rewind",
+                    facts -> facts.is(Fact.REWIND_RESUMABLE)
+                            && facts.identity() == Identity.SAME
+                            && facts.order() != ServerRequest.REINIT
+                            && facts.is(Fact.PRIMARY_UP)
+                            && !facts.is(Fact.COUNTED),
+                    NodeAction.REWIND),
+            new NodeRule(
                     "N41",
                     "there is no usable data and a primary is up: clone it",
                     facts -> facts.isBare()

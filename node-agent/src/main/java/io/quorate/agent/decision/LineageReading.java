@@ -26,7 +26,12 @@ final class LineageReading {
         }
         Optional<Verdict> said = answer(view).map(UpstreamAnswer::verdict);
         return switch (recorded.get()) {
-            case DIVERGED -> Lineage.DIVERGED;
+            case DIVERGED ->
+                isOnlyReceivedBeyondFork(view)
+                        ? said.filter(verdict -> verdict != Verdict.NOT_KNOWN)
+                                .map(LineageReading::of)
+                                .orElse(Lineage.NOT_TOLD)
+                        : Lineage.DIVERGED;
             case IN_LINE -> said.map(LineageReading::of).orElse(Lineage.IN_LINE);
             case BEFORE_RECORDS ->
                 said.filter(verdict -> verdict != Verdict.NOT_KNOWN)
@@ -42,7 +47,21 @@ final class LineageReading {
             case READY, FITS, NOT_KNOWN -> Lineage.IN_LINE;
             case DIVERGED -> Lineage.DIVERGED;
             case WAL_GONE -> Lineage.WAL_GONE;
+            case INCOMPLETE_RECORD -> Lineage.NOT_TOLD;
         };
+    }
+
+    /**
+     * Returns whether a standby whose WAL has diverged has not replayed past the fork. It may follow if the rest is one incomplete record, but not
+     * if it could still replay a record there. Only the WAL files tell which, so it does neither until the question has been answered.
+     */
+    private static boolean isOnlyReceivedBeyondFork(NodeView view) {
+        Timeline tip = view.state().primary().map(Promotion::timeline).orElseThrow();
+        Timeline own = view.server().position().orElseThrow().timeline();
+        return view.server()
+                .replayLsn()
+                .filter(lsn -> view.state().relationTo(tip, new WalPosition(own, lsn)) == Relation.IN_LINE)
+                .isPresent();
     }
 
     /** Whether the primary, which is up, is to be asked about this standby, which does not stream. */
@@ -59,7 +78,9 @@ final class LineageReading {
         boolean isLate = view.memory().notStreaming().compareTo(patience(view)) > 0;
         return !isSettled
                 && switch (recorded.get()) {
-                    case DIVERGED -> false;
+                    case DIVERGED ->
+                        isOnlyReceivedBeyondFork(view)
+                                && (isLate || said.isEmpty() || said.get() == Verdict.INCOMPLETE_RECORD);
                     case IN_LINE -> isLate;
                     case BEFORE_RECORDS -> isLate || said.isEmpty();
                     case NOT_TOLD -> isLate && isOfNobody(view);

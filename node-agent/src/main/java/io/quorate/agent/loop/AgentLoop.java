@@ -14,6 +14,7 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.LogHealth;
@@ -267,6 +268,7 @@ public final class AgentLoop implements AutoCloseable {
                 renewals.forget();
                 operations.breakOffPart();
             }
+            operations.breakOffForReinit(memory.view());
             decideForNode(applied, server.get());
             orders.look(server.get(), state.lastEpoch());
             own.publish(view(state, server.get()));
@@ -350,6 +352,10 @@ public final class AgentLoop implements AutoCloseable {
         seenAt = ended();
         ClusterState state = parts.log().applied().state();
         memory.sawServer(seen, own.isPrimaryUp(state));
+        memory.sawInterruptedRewind(parts.server()
+                .rejoinSteps()
+                .filter(RejoinSteps::canResumeRewind)
+                .isPresent());
         sync.saw(seen, state);
         boolean serves = seen.process().isPrimary() && parts.clock().isSafe();
         if (serves) {

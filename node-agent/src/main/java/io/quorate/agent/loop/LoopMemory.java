@@ -31,6 +31,9 @@ final class LoopMemory {
     private static final Duration BETWEEN_SLOT_LOOKS = Duration.ofSeconds(5);
     private static final Duration FAILURE_IS_FORGOTTEN = Duration.ofSeconds(15);
     private static final int MOST_STARTS = 3;
+    private static final int MOST_FAILED_REWINDS = 3;
+    /** A clone from such a source would fail too. The limit covers the case that pg_rewind itself makes the source crash. */
+    private static final int MOST_LOST_REWIND_SOURCES = 30;
     /** What is mounted late, or was full for a moment, is no reason to give data up. */
     private static final Duration UNUSABLE = Duration.ofSeconds(30);
     /** Each clone leaves the data of before on the disk. */
@@ -66,6 +69,9 @@ final class LoopMemory {
     private String cloneFailure = "";
     private Optional<Lsn> replayed = Optional.empty();
     private boolean rewindTried;
+    private boolean hasInterruptedRewind;
+    private int failedRewinds;
+    private int lostRewindSources;
     private boolean restartInPlace;
     private long failedSwitchover;
     private ServerRequest order = ServerRequest.NONE;
@@ -99,6 +105,7 @@ final class LoopMemory {
                 servedEpoch,
                 failedEpoch,
                 rewindTried,
+                hasInterruptedRewind && !rewindTried,
                 restartInPlace,
                 crashes.at(uptime.elapsed()),
                 failedSwitchover,
@@ -160,7 +167,7 @@ final class LoopMemory {
         boolean isDelayed = seen.replayDelay().isPresent() && !seen.isLocalReplayFinished();
         notStreaming.track(isExpected && !isStreaming && !isDelayed);
         if (isStreaming) {
-            rewindTried = false;
+            forgetRewinds();
             answer = Optional.empty();
         }
     }
@@ -259,14 +266,38 @@ final class LoopMemory {
     void leftToOperator() {
         cut = Optional.empty();
         answer = Optional.empty();
-        rewindTried = false;
+        forgetRewinds();
         failedStarts = 0;
         unusable.stop();
     }
 
-    /** One that could not begin has told nothing of the data: it is tried again, and nothing is cloned for it. */
+    /** Decides whether the rewind is tried again. Otherwise a node that still cannot follow is cloned. */
     void rewound(ActionResult<Void> result) {
-        rewindTried |= !(result instanceof ActionResult.Failed<Void> failed && failed.isBeforeBegin());
+        if (!(result instanceof ActionResult.Failed<Void> failed)) {
+            rewindTried = true;
+        } else if (order != ServerRequest.REINIT) {
+            rewindTried |= switch (failed.extent()) {
+                case BEFORE_BEGIN -> false;
+                case SOURCE_LOST -> ++lostRewindSources >= MOST_LOST_REWIND_SOURCES;
+                case NOT_KNOWN -> ++failedRewinds >= MOST_FAILED_REWINDS;
+                case FOR_DATA -> true;
+            };
+        }
+    }
+
+    void sawInterruptedRewind(boolean canBeResumed) {
+        hasInterruptedRewind = canBeResumed;
+    }
+
+    private void forgetRewinds() {
+        rewindTried = false;
+        failedRewinds = 0;
+        lostRewindSources = 0;
+    }
+
+    /** Forgets why the last operation failed, when the operator has asked for something else. */
+    void forgetFailure() {
+        failure = "";
     }
 
     /** The primary, about this standby's WAL. */

@@ -1,8 +1,11 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -19,12 +22,15 @@ final class Operations implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
 
     private static final long LONGEST_END_SECONDS = 1;
+    private static final Set<String> REJOINING =
+            Set.of(StatusWriter.REWINDING, StatusWriter.CLONING, NodeActions.STARTING);
 
     private final PostgresServer server;
     private final LoopExecutor wake;
     private final ExecutorService thread;
     private @Nullable Thread underWay;
     private boolean isBreakable;
+    private boolean isBrokenOffForReinit;
 
     Operations(PostgresServer server, LoopExecutor wake, LoopThreads threads) {
         this.server = server;
@@ -45,6 +51,7 @@ final class Operations implements AutoCloseable {
 
     private synchronized void began(Thread operating) {
         underWay = operating;
+        isBrokenOffForReinit = false;
     }
 
     /** What broke it off says nothing to the look that follows, unless that is the end of the agent. */
@@ -58,6 +65,18 @@ final class Operations implements AutoCloseable {
     /** Interrupts what is under way, as the end of the agent would: it fails. */
     synchronized void breakOff() {
         if (underWay != null) {
+            underWay.interrupt();
+        }
+    }
+
+    /**
+     * Interrupts a rejoin when the operator has asked for a new clone, so that the request does not wait for hours. The loop calls this in every
+     * turn, because the operation may not have reached its thread yet. It is interrupted only once, which leaves it time to clean up.
+     */
+    synchronized void breakOffForReinit(NodeMemory memory) {
+        boolean isRejoining = memory.operation().filter(REJOINING::contains).isPresent();
+        if (memory.order() == ServerRequest.REINIT && isRejoining && underWay != null && !isBrokenOffForReinit) {
+            isBrokenOffForReinit = true;
             underWay.interrupt();
         }
     }

@@ -3,6 +3,7 @@ package io.quorate.agent.loop;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.consensus.command.ClusterCommand.RecordSystemIdentifier;
 import io.quorate.consensus.command.ClusterCommand.ReportPromoted;
 import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
@@ -22,6 +23,8 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The holder's way out of recovery: reserve a timeline number through the log, promote onto it, record the promotion. No client is
@@ -29,6 +32,8 @@ import java.util.stream.Collectors;
  * Runs on the operation thread.
  */
 final class PromoteOperation {
+    private static final Logger LOG = LoggerFactory.getLogger(PromoteOperation.class);
+    private static final Duration SLOTS = Duration.ofSeconds(5);
     private static final Duration PROMOTION = Duration.ofSeconds(30);
     private static final Duration PREPARATION = Duration.ofSeconds(30);
     private static final Duration ADMISSION = Duration.ofSeconds(10);
@@ -65,9 +70,22 @@ final class PromoteOperation {
         if (reserved.isEmpty()) {
             return ActionResult.failed("no timeline number could be reserved in epoch " + epoch);
         }
+        reserveWal();
         ActionResult<Promoted> result =
                 parts.server().promote(reserved.get(), epoch, set, this::isLeaseSafe, PROMOTION);
         return result instanceof ActionResult.Done<Promoted> done ? afterPromotion(done.value()) : result;
+    }
+
+    /** A failure does not prevent the promotion. The slots are then created after it, and hold the WAL from the fork on. */
+    private void reserveWal() {
+        Optional<RejoinSteps> steps = parts.server().rejoinSteps();
+        if (steps.isPresent()
+                && steps.get().reserveWal(standbys(), SLOTS) instanceof ActionResult.Failed<Void> failed) {
+            LOG.atWarn()
+                    .addKeyValue("node", parts.self())
+                    .addKeyValue("reason", failed.reason())
+                    .log("could not create the replication slots before the promotion");
+        }
     }
 
     /** It may be another one as long as nobody can say: what it lacks would be lost. */

@@ -1,10 +1,13 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -28,8 +31,11 @@ final class StandbyActions {
     /** So often the same good answer was repeated. */
     private static final int IN_VAIN = 1;
 
-    private static final Duration REWIND = Duration.ofHours(2);
-    private static final Duration CLONE = Duration.ofDays(2);
+    /** How long a step of a rewind may go without progress. A broken connection or missing WAL is detected within seconds. */
+    private static final Duration REWIND_STALL = Duration.ofMinutes(5);
+
+    /** How long a clone may copy nothing. It begins with a checkpoint of the primary, whose progress cannot be seen from here. */
+    private static final Duration CLONE_STALL = Duration.ofMinutes(30);
 
     private final NodeId self;
     private final PostgresServer server;
@@ -101,6 +107,17 @@ final class StandbyActions {
             lastAnswer = Optional.empty();
             readyInARow = 0;
         }
+        if (view.memory()
+                .answer()
+                .filter(said -> said.verdict() == Verdict.INCOMPLETE_RECORD)
+                .isPresent()) {
+            RejoinSteps steps = server.rejoinSteps().orElseThrow();
+            return runner.run(
+                    "discarding an incomplete WAL record",
+                    false,
+                    () -> steps.discardIncompleteRecord(upstream, STOP),
+                    result -> {});
+        }
         if (readyInARow >= IN_VAIN && !restartedIn.equals(Optional.of(upstream.epoch()))) {
             return restart(upstream);
         }
@@ -156,12 +173,19 @@ final class StandbyActions {
 
     boolean rewind(NodeView view) {
         Upstream upstream = Upstream.of(view.state(), view.others());
-        return runner.run(StatusWriter.REWINDING, false, () -> server.rewindTo(upstream, REWIND), memory::rewound);
+        Supplier<ActionResult<Void>> rewinding = view.server().dataDirectory() == DataDirectory.UNFINISHED
+                        && view.memory().canResumeRewind()
+                ? () -> server.rejoinSteps().orElseThrow().resumeRewind(upstream, REWIND_STALL)
+                : () -> server.rewindTo(upstream, REWIND_STALL);
+        return runner.run(StatusWriter.REWINDING, false, rewinding, memory::rewound);
     }
 
     boolean cloneAnew(NodeView view) {
         Upstream upstream = Upstream.of(view.state(), view.others());
-        Supplier<ActionResult<Void>> cloning = orders.cloning(server, upstream, view.server(), wake, CLONE);
+        if (view.memory().order() == ServerRequest.REINIT) {
+            memory.forgetFailure();
+        }
+        Supplier<ActionResult<Void>> cloning = orders.cloning(server, upstream, view.server(), wake, CLONE_STALL);
         return runner.run(StatusWriter.CLONING, false, cloning, result -> {
             memory.cloned(result);
             orders.cloned(result);

@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param isBackingOff an operation failed a moment ago; the next one waits
  * @param servedEpoch last epoch in which this agent saw its own server as primary
  * @param failedEpoch last epoch in which this node, as holder, failed to become or to stay primary
- * @param rewindTried a rewind has been made (or has failed) since the node last streamed
+ * @param rewindTried a rewind has been made, or has been given up, since the node last streamed
+ * @param canResumeRewind an interrupted rewind can be resumed, and has not been given up
  * @param restartInPlace a switchover was called off after the server had been stopped, or it is restarted: it comes back here
  * @param crashes the events that decide whether a crashed primary is restarted in place
  * @param failedSwitchover id of the last switchover that this node called off; 0: none
@@ -36,6 +37,7 @@ public record NodeMemory(
         Optional<Epoch> servedEpoch,
         Optional<Epoch> failedEpoch,
         boolean rewindTried,
+        boolean canResumeRewind,
         boolean restartInPlace,
         CrashHistory crashes,
         long failedSwitchover,

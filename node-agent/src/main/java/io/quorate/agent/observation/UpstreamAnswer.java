@@ -17,6 +17,11 @@ public record UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict,
         READY,
         /** The WAL is a part of the primary's, which has all that follows it. */
         FITS,
+        /**
+         * All its complete records are part of the primary's WAL, but it ends in an incomplete record that reaches beyond the primary's end. The
+         * standby would wait for the rest of that record.
+         */
+        INCOMPLETE_RECORD,
         /** It goes on after the place where the primary's line left it. */
         DIVERGED,
         /** It is a part of the primary's, which has removed some that follows it. */

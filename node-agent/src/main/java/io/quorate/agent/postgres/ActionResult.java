@@ -23,6 +23,8 @@ public sealed interface ActionResult<T> {
     enum Extent {
         NOT_KNOWN,
         FOR_DATA,
+        /** Another server, on which the operation depends, failed while it ran. */
+        SOURCE_LOST,
         BEFORE_BEGIN
     }
 
@@ -42,6 +44,10 @@ public sealed interface ActionResult<T> {
 
     static <T> ActionResult<T> failedForData(String reason) {
         return new Failed<>(reason, Extent.FOR_DATA);
+    }
+
+    static <T> ActionResult<T> failedForSource(String reason) {
+        return new Failed<>(reason, Extent.SOURCE_LOST);
     }
 
     static <T> ActionResult<T> failedBeforeBegin(String reason) {

@@ -43,6 +43,11 @@ public interface PostgresServer {
         return Optional.empty();
     }
 
+    /** Returns the steps that spare this node a clone or a rewind; empty where there is no server. */
+    default Optional<RejoinSteps> rejoinSteps() {
+        return Optional.empty();
+    }
+
     /** One look; answers within about a second, whatever the server does. */
     ServerObservation observe();
 
@@ -182,6 +187,7 @@ public interface PostgresServer {
      * Clones into a fresh directory; what stood there is moved aside when the copy is whole, and never deleted. Does not start it. A clone that
      * cannot begin leaves the server running; one that fails later leaves the data as they were, to be started again.
      *
+     * @param deadline how long the clone may go without progress
      * @param begins is called when nothing speaks against it any more, before the server is stopped
      */
     ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline, Runnable begins);
@@ -195,7 +201,10 @@ public interface PostgresServer {
      * Makes a diverged directory a fit standby of the upstream: fenced start and full local replay if it was not shut down cleanly,
      * fast stop, pg_rewind, managed settings restored, and started with that upstream until it is consistent, also where there was
      * nothing to take back. One that cannot begin leaves the server running. A failure after the rewind has begun leaves UNFINISHED. Fails
-     * where {@link #follow} would for the promise.
+     * where {@link #follow} would for the promise. {@link RejoinSteps#resumeRewind} continues an unfinished rewind, unless the failure is
+     * {@link ActionResult.Extent#FOR_DATA}.
+     *
+     * @param deadline how long any step may go without progress
      */
     ActionResult<Void> rewindTo(Upstream upstream, Duration deadline);
 

@@ -75,6 +75,7 @@ class ArchitectureTest {
                         ".config",
                         ".archive",
                         ".upkeep",
+                        ".rewind",
                         ".slots",
                         ".progress",
                         ".lifecycle",

@@ -86,7 +86,7 @@ class NodeRulesExhaustiveTest {
     @Test
     void a_standby_is_rewound_or_cloned_only_when_it_is_known_that_its_data_cannot_be_gone_on_with() {
         everywhere((facts, action) -> switch (action) {
-            case REWIND -> facts.lineage() == Lineage.DIVERGED;
+            case REWIND -> facts.lineage() == Lineage.DIVERGED || facts.is(Fact.REWIND_RESUMABLE);
             case CLONE ->
                 facts.isBare()
                         || facts.identity() == Identity.FORMER

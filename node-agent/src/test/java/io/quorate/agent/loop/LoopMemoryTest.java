@@ -62,6 +62,33 @@ class LoopMemoryTest {
     }
 
     @Test
+    void a_failed_rewind_is_tried_three_times_before_the_node_is_cloned() {
+        memory.sawInterruptedRewind(true);
+        memory.rewound(ActionResult.failed("pg_rewind failed"));
+        memory.rewound(ActionResult.failed("pg_rewind failed"));
+        assertThat(memory.view().rewindTried()).isFalse();
+        assertThat(memory.view().canResumeRewind()).isTrue();
+
+        memory.rewound(ActionResult.failed("pg_rewind failed"));
+
+        assertThat(memory.view().rewindTried()).isTrue();
+        assertThat(memory.view().canResumeRewind()).isFalse();
+    }
+
+    @Test
+    void ten_crashes_of_the_source_do_not_give_up_a_rewind_but_missing_wal_does() {
+        for (int crash = 0; crash < 10; crash++) {
+            memory.rewound(ActionResult.failedForSource("the primary restarted"));
+            memory.rewound(ActionResult.failedBeforeBegin("the primary is starting"));
+        }
+        assertThat(memory.view().rewindTried()).isFalse();
+
+        memory.rewound(ActionResult.failedForData("a segment has already been removed"));
+
+        assertThat(memory.view().rewindTried()).isTrue();
+    }
+
+    @Test
     void a_failed_clone_is_told_also_when_the_data_of_before_are_in_use_again() {
         memory.operationStarted("following", false);
         memory.operationSucceeded();

@@ -152,6 +152,19 @@ class RestartStoryTest {
     }
 
     @Test
+    void reinit_interrupts_a_clone_that_hangs() {
+        Gate clone = cluster.b().server().holdAt(Step.CLONE);
+        var first = cluster.b().order(ServerRequest.REINIT);
+        cluster.passUntil(SOON, "node-b clones", () -> clone.isHolding() && isDone(first));
+
+        var second = cluster.b().order(ServerRequest.REINIT);
+
+        cluster.passUntil(SOON, "node-b has begun another clone", () -> isDone(second));
+        clone.open();
+        cluster.passUntil(SOON, "all is well again", cluster::isHealthy);
+    }
+
+    @Test
     void in_a_pause_a_server_reads_its_configuration_and_is_not_restarted() {
         cluster.propose(new PauseCluster("a test"));
         cluster.settle();

@@ -38,16 +38,34 @@ public final class UnfinishedRejoin {
     private final Path marker;
     private final DurableFiles writer;
     private final Hook hook;
+    private volatile Optional<String> resumeState;
 
     public UnfinishedRejoin(ServerFiles files, DurableFiles writer, Hook hook) {
         this.marker = files.unfinished();
         this.writer = writer;
         this.hook = hook;
+        this.resumeState = readResumeState(marker);
+    }
+
+    /** An unreadable marker has no state, so the data directory is cloned. */
+    private static Optional<String> readResumeState(Path marker) {
+        try {
+            return Files.readString(marker).lines().skip(1).findFirst();
+        } catch (IOException absentOrUnreadable) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns what the unfinished operation has recorded in order to be resumed. Does not access the disk. */
+    public Optional<String> resumeState() {
+        return resumeState;
     }
 
     /** The operation that has not ended; empty when none. */
     public Optional<String> operation() throws IOException {
-        return Files.exists(marker) ? Optional.of(Files.readString(marker).strip()) : Optional.empty();
+        return Files.exists(marker)
+                ? Optional.of(Files.readString(marker).lines().findFirst().orElse(""))
+                : Optional.empty();
     }
 
     public boolean isUnderWay() {
@@ -56,8 +74,25 @@ public final class UnfinishedRejoin {
 
     /** Before the first change. */
     public void begin(String operation) throws IOException, InterruptedException {
-        writer.write(marker, operation + "\n");
+        begin(operation, Optional.empty());
+    }
+
+    /** Sets the marker before the first change, with one line from which the operation can be resumed. */
+    public void begin(String operation, Optional<String> state) throws IOException, InterruptedException {
+        record(operation, state);
         reached(Boundary.MARKER_SET);
+    }
+
+    /** Replaces the content of the marker, atomically and durably. After a failure it is unknown what the file holds, so nothing is resumed. */
+    public void record(String operation, Optional<String> state) throws IOException {
+        try {
+            writer.write(
+                    marker, operation + "\n" + state.map(line -> line + "\n").orElse(""));
+            resumeState = state;
+        } catch (IOException e) {
+            resumeState = Optional.empty();
+            throw e;
+        }
     }
 
     public void reached(Boundary boundary) throws InterruptedException {
@@ -66,6 +101,7 @@ public final class UnfinishedRejoin {
 
     /** After the last change. */
     public void end() throws IOException {
+        resumeState = Optional.empty();
         writer.delete(marker);
     }
 }

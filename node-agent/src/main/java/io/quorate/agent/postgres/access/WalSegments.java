@@ -59,6 +59,11 @@ public final class WalSegments {
         return new Timeline(Long.parseLong(name.substring(0, PLACE), 16));
     }
 
+    /** Returns the name of the segment that contains the position. */
+    public static String name(Timeline timeline, Lsn position, long segmentBytes) {
+        return String.format("%08X", timeline.number()) + place(position, segmentBytes);
+    }
+
     static String place(Lsn start, long segmentBytes) {
         long number = Long.divideUnsigned(start.value(), segmentBytes);
         long counted = BYTES_OF_FIRST_COUNTER / segmentBytes;

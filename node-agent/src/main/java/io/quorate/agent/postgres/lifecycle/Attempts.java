@@ -5,6 +5,8 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.entry.RefusedByServer;
+import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.rewind.SourceLost;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -16,8 +18,10 @@ public final class Attempts {
     public static <T> ActionResult<T> settle(String operation, Duration deadline, Step<ActionResult<T>> step) {
         try {
             return step.run(Deadline.in(deadline));
-        } catch (DataUnusable e) {
+        } catch (DataUnusable | CloneRequired e) {
             return ActionResult.failedForData(operation + ": " + e.getMessage());
+        } catch (SourceLost e) {
+            return ActionResult.failedForSource(operation + ": " + e.getMessage());
         } catch (NotBegun e) {
             return ActionResult.failedBeforeBegin(operation + ": " + e.getMessage());
         } catch (OperationFailed e) {

@@ -18,6 +18,7 @@ import io.quorate.agent.postgres.config.SettingsInstallation;
 import io.quorate.agent.postgres.config.SyncList;
 import io.quorate.agent.postgres.entry.RefusedByServer;
 import io.quorate.agent.postgres.progress.ServerWork;
+import io.quorate.agent.postgres.rewind.RecoveryWatch;
 import io.quorate.agent.postgres.slots.SlotCopies;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -153,7 +154,7 @@ public final class ServerStart {
      * Starts a directory that a rewind has just made, with its upstream, and waits until it answers: only then is it consistent. Clients
      * stay refused, and nothing is acknowledged to the upstream.
      */
-    public void runTowards(Upstream upstream, Deadline deadline)
+    public void runTowards(Upstream upstream, RecoveryWatch watch, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         endOrphans(deadline);
         prepare(deadline);
@@ -161,7 +162,7 @@ public final class ServerStart {
         long logSize = serverLog.size();
         try (ServerWork work = ServerWork.of(on, "recovery")) {
             Deadline extended = work.extend(deadline);
-            launch(process -> awaitConsistent(process, logSize, extended), extended);
+            launch(process -> awaitConsistent(process, watch, logSize, extended), extended);
         }
     }
 
@@ -185,7 +186,7 @@ public final class ServerStart {
         }
     }
 
-    private boolean awaitConsistent(Process process, long logSize, Deadline deadline)
+    private boolean awaitConsistent(Process process, RecoveryWatch watch, long logSize, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         String lastAnswer = "none";
         while (!deadline.hasPassed()) {
@@ -197,6 +198,7 @@ public final class ServerStart {
                 lastAnswer = String.valueOf(e.getMessage());
             }
             boolean unused = requireAlive(process, logSize);
+            watch.check();
             Thread.sleep(POLL.toMillis());
         }
         throw new OperationFailed("the rewound server has not become consistent within the deadline (its last answer: "

@@ -15,6 +15,7 @@ import io.quorate.agent.postgres.access.UpstreamRefusal;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.rewind.WalFiles;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -36,6 +37,7 @@ public final class UpstreamQuestion {
     private final ServerContext on;
     private final Upstream upstream;
     private final Deadline deadline;
+    private Optional<WalPosition> incompleteRecord = Optional.empty();
 
     public UpstreamQuestion(ServerContext on, Upstream upstream, Deadline deadline) {
         this.on = on;
@@ -52,18 +54,33 @@ public final class UpstreamQuestion {
         }
         // Before the upstream's: what it has told this standby it has itself.
         WalPosition end = position();
-        if (look.isReplayPaused()) {
-            return answer(end, Verdict.NOT_KNOWN, "its replay is paused: SELECT pg_wal_replay_resume() on it");
-        }
-        if (!look.isLocalReplayFinished()) {
-            return answer(
-                    end, Verdict.NOT_KNOWN, "it asks for more when it has replayed the WAL that it holds already");
+        boolean hasUnreplayedWal = look.replayLsn().filter(end.lsn()::isAfter).isPresent();
+        Optional<UpstreamAnswer> busy = whileBusy(look, end);
+        if (busy.isPresent() && !hasUnreplayedWal) {
+            return busy.get();
         }
         try {
-            return compare(end, segmentBytes);
+            return compare(look, end, segmentBytes);
         } catch (SQLException refusal) {
-            return answer(end, Verdict.NOT_KNOWN, UpstreamRefusal.words(upstream, refusal));
+            return busy.orElseGet(() -> answer(end, Verdict.NOT_KNOWN, UpstreamRefusal.words(upstream, refusal)));
         }
+    }
+
+    /** Asks, and returns where the record begins if the verdict is {@link Verdict#INCOMPLETE_RECORD}. */
+    public Optional<WalPosition> blockingRecord() throws IOException, SQLException, OperationFailed {
+        return ask().verdict() == Verdict.INCOMPLETE_RECORD ? incompleteRecord : Optional.empty();
+    }
+
+    /** Explains why a standby that is still replaying, or has paused, does not stream. */
+    private Optional<UpstreamAnswer> whileBusy(SessionLook look, WalPosition end) {
+        if (look.isReplayPaused()) {
+            return Optional.of(
+                    answer(end, Verdict.NOT_KNOWN, "its replay is paused: SELECT pg_wal_replay_resume() on it"));
+        }
+        return look.isLocalReplayFinished()
+                ? Optional.empty()
+                : Optional.of(answer(
+                        end, Verdict.NOT_KNOWN, "it asks for more when it has replayed the WAL that it holds already"));
     }
 
     private WalPosition position() throws SQLException {
@@ -72,7 +89,7 @@ public final class UpstreamQuestion {
         }
     }
 
-    private UpstreamAnswer compare(WalPosition end, long segmentBytes)
+    private UpstreamAnswer compare(SessionLook look, WalPosition end, long segmentBytes)
             throws IOException, SQLException, OperationFailed {
         TimelineHistory theirs;
         WalPosition theirEnd;
@@ -91,19 +108,55 @@ public final class UpstreamQuestion {
             theirs = history(session, theirEnd.timeline());
         }
         Optional<Divergence> divergence = Divergence.between(ours(end.timeline()), end, theirs, theirEnd.lsn());
-        if (divergence.isPresent() || !theirs.includes(end.timeline())) {
-            return answer(
-                    end,
-                    Verdict.DIVERGED,
-                    "its WAL ends at " + end.lsn() + " of timeline " + end.timeline() + ", where that of "
-                            + upstream.node() + " never was"
-                            + divergence
-                                    .map(Divergence::fork)
-                                    .map(fork -> ": they part at " + fork.lsn() + " of timeline " + fork.timeline())
-                                    .orElse(""));
+        if (divergence.isPresent() && isOneIncompleteRecord(divergence.get(), look, theirs, segmentBytes)) {
+            WalPosition fork = divergence.get().fork();
+            incompleteRecord = Optional.of(fork);
+            return end.lsn().isAfter(theirEnd.lsn())
+                    ? answer(end, Verdict.INCOMPLETE_RECORD, "its WAL ends in an incomplete record at " + fork.lsn())
+                    : askForWal(end, fork.lsn(), theirs, theirEnd, segmentBytes);
         }
-        Lsn start = new Lsn(end.lsn().value() - Long.remainderUnsigned(end.lsn().value(), segmentBytes));
-        String from = " PHYSICAL " + start + " TIMELINE " + theirs.timelineFrom(end.lsn());
+        if (divergence.isPresent() || !theirs.includes(end.timeline())) {
+            return diverged(end, divergence);
+        }
+        Optional<UpstreamAnswer> busy = whileBusy(look, end);
+        return busy.isPresent() ? busy.get() : askForWal(end, end.lsn(), theirs, theirEnd, segmentBytes);
+    }
+
+    /**
+     * Returns whether the WAL beyond the fork is the beginning of a single record, so that the standby can never replay past the fork. That
+     * requires that no more of the old timeline can arrive.
+     */
+    private boolean isOneIncompleteRecord(
+            Divergence divergence, SessionLook look, TimelineHistory theirs, long segmentBytes) throws IOException {
+        WalPosition fork = divergence.fork();
+        boolean isOldStreamClosed =
+                look.receiver().isCut() || look.receiver().upstream().equals(Optional.of(upstream.node()));
+        return isOldStreamClosed
+                && !divergence.hasOwnTimeline()
+                && !fork.timeline().equals(theirs.timeline())
+                && look.replayLsn().filter(lsn -> !lsn.isAfter(fork.lsn())).isPresent()
+                && new WalFiles(on.files().wal(), segmentBytes)
+                        .isIncomplete(fork, divergence.end().lsn());
+    }
+
+    private UpstreamAnswer diverged(WalPosition end, Optional<Divergence> divergence) {
+        return answer(
+                end,
+                Verdict.DIVERGED,
+                "its WAL ends at " + end.lsn() + " of timeline " + end.timeline() + ", where that of "
+                        + upstream.node() + " never was"
+                        + divergence
+                                .map(Divergence::fork)
+                                .map(fork -> ": they part at " + fork.lsn() + " of timeline " + fork.timeline())
+                                .orElse(""));
+    }
+
+    /** Requests the segment that contains {@code next}, where the standby has to continue. */
+    private UpstreamAnswer askForWal(
+            WalPosition end, Lsn next, TimelineHistory theirs, WalPosition theirEnd, long segmentBytes)
+            throws SQLException, OperationFailed {
+        Lsn start = new Lsn(next.value() - Long.remainderUnsigned(next.value(), segmentBytes));
+        String from = " PHYSICAL " + start + " TIMELINE " + theirs.timelineFrom(next);
         Optional<SQLException> removed =
                 theirEnd.lsn().isAfter(start) ? refusalOfRemoved("START_REPLICATION" + from) : Optional.empty();
         return removed.isPresent()

@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.ServerFigures;
@@ -37,6 +38,7 @@ import io.quorate.agent.postgres.progress.RecoveryWatch;
 import io.quorate.agent.postgres.rejoin.CloneRun;
 import io.quorate.agent.postgres.rejoin.IncompleteClone;
 import io.quorate.agent.postgres.rejoin.Initialisation;
+import io.quorate.agent.postgres.rejoin.LocalRejoinSteps;
 import io.quorate.agent.postgres.rejoin.RewindRun;
 import io.quorate.agent.postgres.rejoin.UpgradePlaces;
 import io.quorate.agent.postgres.slots.StandbySlots;
@@ -137,6 +139,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public Optional<DoubtSteps> doubtSteps() {
         return Optional.of(new LocalDoubtSteps(on));
+    }
+
+    @Override
+    public Optional<RejoinSteps> rejoinSteps() {
+        return Optional.of(new LocalRejoinSteps(on, this::beginChange));
     }
 
     @Override
@@ -295,7 +302,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     public ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline, Runnable begins) {
         return attemptVoid("clone", deadline, limit -> {
             beginChange(limit);
-            new CloneRun(on, own.claim()).run(upstream, begins, limit);
+            new CloneRun(on, own.claim()).run(upstream, begins, deadline);
         });
     }
 
@@ -304,7 +311,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attemptVoid("rewind", deadline, limit -> {
             on.live().promise().requireAllowed(upstream);
             beginChange(limit);
-            new RewindRun(on).run(upstream, limit);
+            new RewindRun(on, upstream, deadline).run();
         });
     }
 

@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.PostgresPrograms;
+import io.quorate.agent.postgres.access.Problems.ProgressNote;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.StandbyName;
@@ -16,7 +17,9 @@ import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
+import io.quorate.agent.postgres.rewind.TransferProgress;
 import io.quorate.agent.postgres.slots.SlotCopies;
+import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -58,9 +61,11 @@ public final class CloneRun {
      * What stands in the data directory is in nobody's way until the copy is whole: whatever fails before that, it is started again.
      *
      * @param begins is called when nothing speaks against it any more, before the server is stopped
+     * @param stallLimit how long pg_basebackup may copy nothing, which includes the wait for the checkpoint of the upstream
      */
-    public void run(Upstream upstream, Runnable begins, Deadline deadline)
+    public void run(Upstream upstream, Runnable begins, Duration stallLimit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
+        Deadline deadline = Deadline.in(stallLimit);
         CloneLayout layout = new ClonePreflight(on, upstream, claim.system(), deadline).run();
         int release = new RejoinSource(on, upstream, deadline).release();
         PostgresPrograms programs = on.programs().ofRelease(release, deadline);
@@ -68,12 +73,12 @@ public final class CloneRun {
         ServerSnapshot before = stopStandby(deadline);
         ReplacedDirectory replaced = new ReplacedDirectory(on);
         if (isOfOneSystem()) {
-            replaced.describe(upstream, before, deadline);
+            replaced.describe(upstream, before, Deadline.in(stallLimit));
         } else {
             replaced.forget();
         }
         IncompleteClone incomplete = new IncompleteClone(on);
-        copy(programs, upstream, layout, incomplete, deadline);
+        copy(programs, upstream, layout, incomplete, stallLimit);
         on.rejoin().reached(Boundary.BEFORE_MARKER);
         on.rejoin().begin("clone from " + upstream.node());
         DirectoryPlaces places = new DirectoryPlaces(on);
@@ -86,7 +91,7 @@ public final class CloneRun {
         on.rejoin().reached(Boundary.INCARNATION_WRITTEN);
         on.rejoin().end();
         incomplete.end();
-        new SlotCopies(on).stage(upstream, deadline.atMost(SLOTS));
+        new SlotCopies(on).stage(upstream, Deadline.in(SLOTS));
         replaced.tell(upstream, aside);
     }
 
@@ -101,12 +106,24 @@ public final class CloneRun {
             Upstream upstream,
             CloneLayout layout,
             IncompleteClone incomplete,
-            Deadline deadline)
+            Duration stallLimit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Path fresh = on.files().cloning();
         incomplete.begin(layout);
-        try {
-            String unused = programs.output("pg_basebackup", arguments(upstream, fresh, layout, deadline), deadline);
+        try (ProgressNote note = on.problems().progressOf("clone")) {
+            List<String> arguments = arguments(upstream, fresh, layout, Deadline.in(stallLimit));
+            // Not the work of its processes: the one that streams WAL keeps writing when the copy hangs.
+            TransferProgress progress = new TransferProgress(note);
+            Deadline deadline = Deadline.afterStall(stallLimit, () -> {
+                if (progress.measure().isEmpty()) {
+                    note.show("waiting for the checkpoint of " + upstream.node());
+                }
+                return progress.measure();
+            });
+            ProgramRun run = programs.run("pg_basebackup", arguments, deadline, progress::read);
+            if (!run.isSuccess()) {
+                throw new OperationFailed("pg_basebackup " + TransferProgress.summary(run));
+            }
             new StandingFence(fresh).restore();
             new WalSegments(fresh.resolve(ServerFiles.WAL)).markArchived(on.writer());
             new ManagedFiles(on).cleanAutoConfig(fresh);
@@ -164,6 +181,9 @@ public final class CloneRun {
                 UpstreamConfig.conninfo(name, upstream, on.files().passwords()),
                 "--wal-method=stream",
                 "--checkpoint=fast",
+                "--progress",
+                // An overloaded primary may be too slow to ask for a reply within wal_sender_timeout.
+                "--status-interval=1",
                 "--no-password"));
         arguments.addAll(layout.arguments());
         if (hasFreeSlot(upstream, deadline)) {

@@ -9,6 +9,8 @@ import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
+import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.rewind.SourceWal;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -88,7 +90,7 @@ final class DivergentWal {
     private Optional<Divergence> divergence(ServerSession upstream, ServerSnapshot before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         WalPosition end = before.endOr(new ServerStop(on).endOfWal(deadline));
-        TimelineHistory theirs = historyOfUpstream(upstream);
+        TimelineHistory theirs = SourceWal.historyOf(upstream);
         Lsn theirEnd = Lsn.parse(upstream.text("SELECT pg_current_wal_insert_lsn()::text"));
         return Divergence.between(historyOf(end.timeline()), end, theirs, theirEnd);
     }
@@ -98,7 +100,7 @@ final class DivergentWal {
         String what = "the WAL that only this node has, from " + divergence.fork() + " to " + divergence.end() + ", is "
                 + needed + " bytes in whole segments";
         if (needed > kept.quota()) {
-            throw new OperationFailed(
+            throw new CloneRequired(
                     what + ": postgres.divergent_wal_quota allows to keep "
                             + kept.quota()
                             + " aside, and nothing was discarded: raise it, or let a clone follow, which keeps the whole data directory");
@@ -204,19 +206,8 @@ final class DivergentWal {
         return segments;
     }
 
-    private TimelineHistory historyOf(Timeline timeline) throws IOException {
+    TimelineHistory historyOf(Timeline timeline) throws IOException {
         boolean isFirst = timeline.number() == 1;
         return isFirst ? new TimelineHistory(timeline, List.of()) : on.history().read(timeline);
-    }
-
-    static TimelineHistory historyOfUpstream(ServerSession upstream) throws SQLException {
-        String number = upstream.text("SELECT left(pg_walfile_name(pg_current_wal_insert_lsn()), 8)");
-        Timeline timeline = new Timeline(Long.parseLong(number, 16));
-        if (timeline.number() == 1) {
-            return new TimelineHistory(timeline, List.of());
-        }
-        String text = upstream.text(
-                "SELECT convert_from(pg_read_binary_file(?), 'UTF8')", "pg_wal/" + TimelineHistory.fileName(timeline));
-        return TimelineHistory.parse(timeline, text);
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.rewind.SavedFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -56,8 +57,23 @@ public final class IncompleteClone {
         }
     }
 
+    /** Removes the files that an abandoned rewind has saved. A failure only costs disk space, and the next rewind tries again. */
+    private void removeSavedFiles() {
+        try {
+            new SavedFiles(on).discard();
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("node", on.settings().node())
+                    .setCause(e)
+                    .log("could not remove the files that an abandoned rewind has saved");
+        }
+    }
+
     /** Where the data that it should have replaced are in use again. Nothing fails for it: the next clone tries it, too. */
     public void removeIfGivenUp() {
+        if (!on.rejoin().isUnderWay()) {
+            removeSavedFiles();
+        }
         boolean isThere = Files.exists(on.files().cloning()) || Files.exists(list);
         if (!isThere || on.rejoin().isUnderWay()) {
             return;

@@ -35,7 +35,12 @@ record RelationNames(Map<RelationFile, String> names) {
               JOIN pg_class o ON o.oid = coalesce(t.oid, i.indrelid, c.oid)
               JOIN pg_namespace n ON n.oid = o.relnamespace
              WHERE pg_relation_filenode(c.oid) IS NOT NULL
-             LIMIT 20000""";
+             LIMIT ?::int""";
+
+    private static final int MOST_PER_DATABASE = 20_000;
+
+    /** Limits the names of all databases to about 12 MB of heap. Other relations appear in the summary by number. */
+    private static final int MOST_NAMES = 60_000;
 
     private static final String CATALOG = ".pg_catalog.";
 
@@ -53,11 +58,12 @@ record RelationNames(Map<RelationFile, String> names) {
                 databases = session.rows(DATABASES);
             }
             for (List<Optional<String>> database : databases) {
-                if (end.hasPassed()) {
+                if (end.hasPassed() || names.size() >= MOST_NAMES) {
                     break;
                 }
                 try (ServerSession session = on.sessions().open(database.get(0).orElse(""), end)) {
-                    session.rows(RELATIONS)
+                    int limit = Math.min(MOST_PER_DATABASE, MOST_NAMES - names.size());
+                    session.rows(RELATIONS, Integer.toString(limit))
                             .forEach(row -> names.put(
                                     RelationFile.parse(row.get(0).orElse("")),
                                     row.get(1).orElse("")));

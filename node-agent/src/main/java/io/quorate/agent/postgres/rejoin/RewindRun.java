@@ -1,59 +1,48 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.Divergence;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.Problems.ProgressNote;
 import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.StandbyName;
-import io.quorate.agent.postgres.access.StandbyPosition;
+import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
-import io.quorate.agent.postgres.access.UpstreamConfig;
-import io.quorate.agent.postgres.access.UpstreamRefusal;
-import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.lifecycle.DataUnusable;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
-import io.quorate.agent.postgres.slots.SlotCopies;
-import io.quorate.agent.process.ProgramRun;
-import io.quorate.consensus.model.Timeline;
+import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.rewind.Fork;
+import io.quorate.agent.postgres.rewind.RewindProgram;
+import io.quorate.agent.postgres.rewind.RewindState;
+import io.quorate.agent.postgres.rewind.RewindState.Stage;
+import io.quorate.agent.postgres.rewind.SavedFiles;
+import io.quorate.agent.postgres.rewind.SourceLost;
+import io.quorate.agent.postgres.rewind.SourceWal;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Takes back what this node wrote after its line and the upstream's parted. */
+/**
+ * Rewinds this node to the point where its WAL and the upstream's diverge. Each step continues for as long as it makes progress. A rewind that is
+ * interrupted leaves the data directory marked as unfinished, with the {@link RewindState} from which it can be resumed.
+ */
 public final class RewindRun {
-    private static final Logger LOG = LoggerFactory.getLogger(RewindRun.class);
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
     private static final Duration CONNECT = Duration.ofSeconds(5);
-    /** The node does nothing else meanwhile, and counts for nobody. One that lacks more than it gets in this time is better cloned. */
-    private static final Duration JOIN = Duration.ofSeconds(30);
-
     private static final Duration POLL = Duration.ofMillis(100);
-    /** The WAL that they need came with the rewind. */
-    private static final Duration SLOTS = Duration.ofSeconds(10);
-
-    /**
-     * With {@code --progress} pg_rewind says this when it has read all that it has to know, just before "the point of no return"
-     * ({@code pg_rewind.c}). Before that it may fail for what anybody has put into one of the two directories.
-     */
-    private static final String CHANGES_BEGIN = "need to copy";
-
-    /** What it says each second from then on. */
-    private static final Pattern PROGRESS = Pattern.compile("(?m)^ *[0-9]+/[0-9]+ kB \\([0-9]+%\\) copied\\R?");
-
-    /** Up to this length, no part of what it said has been dropped. */
-    private static final int WHOLE_OUTPUT = 8 * 1024;
+    private static final String START_TIME = "SELECT extract(epoch FROM pg_postmaster_start_time())::text";
 
     /** Fails for a role that lacks one of the functions that pg_rewind calls. */
     private static final String RIGHTS = "SELECT (SELECT count(*) FROM pg_ls_dir('.', true, false))::text,"
@@ -61,229 +50,260 @@ public final class RewindRun {
             + " length(pg_read_binary_file('PG_VERSION'))::text,"
             + " length(pg_read_binary_file('PG_VERSION', 0, 1, true))::text";
 
-    private final ServerContext on;
+    private static final String HAS_CHECKPOINT = "SELECT upper(lpad(to_hex(timeline_id), 8, '0'))"
+            + " = left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) FROM pg_control_checkpoint()";
 
-    public RewindRun(ServerContext on) {
+    private final ServerContext on;
+    private final Upstream upstream;
+    private final Duration stallLimit;
+    private final SavedFiles saved;
+
+    /** @param stallLimit how long any step may go without progress */
+    public RewindRun(ServerContext on, Upstream upstream, Duration stallLimit) {
         this.on = on;
+        this.upstream = upstream;
+        this.stallLimit = stallLimit;
+        this.saved = new SavedFiles(on);
     }
 
-    public void run(Upstream upstream, Deadline deadline)
-            throws IOException, SQLException, OperationFailed, InterruptedException {
+    /** Rewinds a complete data directory. */
+    public void run() throws IOException, SQLException, OperationFailed, InterruptedException {
         if (on.rejoin().isUnderWay()) {
-            throw new OperationFailed("the data directory is unfinished ("
+            throw new CloneRequired("the data directory is unfinished ("
                     + on.rejoin().operation().orElse("?") + ") and cannot be rewound: clone it");
         }
-        requireOwnTablespaces();
-        requireSource(upstream, deadline);
-        try {
-            runAgainst(upstream, deadline);
+        attempt(this::begin);
+    }
+
+    /** Continues from the state that an interrupted rewind has recorded. */
+    void resume() throws IOException, SQLException, OperationFailed, InterruptedException {
+        RewindState state = on.rejoin()
+                .resumeState()
+                .flatMap(RewindState::parse)
+                .orElseThrow(() -> new CloneRequired("there is no rewind that can be resumed: clone this node"));
+        if (!on.processes().endAll(END_LIMIT)) {
+            throw new OperationFailed("could not kill the processes of the interrupted rewind: "
+                    + on.processes().all());
+        }
+        attempt(note -> resume(state, note));
+    }
+
+    @FunctionalInterface
+    private interface Steps {
+        void run(ProgressNote note) throws IOException, SQLException, OperationFailed, InterruptedException;
+    }
+
+    /** Runs the steps, and classifies a failure: only one that is not the source's fault counts towards a clone. */
+    private void attempt(Steps steps) throws IOException, SQLException, OperationFailed, InterruptedException {
+        Optional<String> sourceStart = Optional.empty();
+        try (ProgressNote note = on.problems().progressOf("rewind")) {
+            requireOwnTablespaces();
+            sourceStart = Optional.of(requireSource(note));
+            steps.run(note);
+        } catch (CloneRequired | DataUnusable e) {
+            if (on.rejoin().isUnderWay()) {
+                on.rejoin().record(operation(), Optional.empty());
+            }
+            saved.discard();
+            throw e;
         } catch (IOException | SQLException | OperationFailed e) {
             if (!on.rejoin().isUnderWay()) {
-                // What failed because the upstream has gone away says nothing of the data.
-                requireSource(upstream, deadline);
+                saved.discard();
             }
-            throw e;
+            if (sourceStart.isEmpty() || isSourceUpSince(sourceStart.get())) {
+                throw e;
+            }
+            String reason = "the primary " + upstream.node() + " restarted or became unreachable: " + e.getMessage();
+            throw on.rejoin().isUnderWay() ? new SourceLost(reason) : new NotBegun(reason);
         }
     }
 
-    /** pg_rewind removes whatever else it finds in their places. */
-    private void requireOwnTablespaces() throws IOException, OperationFailed {
-        int release = DataDirectoryLook.majorVersion(on.files().data()).orElse(0);
-        List<Path> others = LinkedDirectories.ofOthers(on.files().data(), release);
-        if (!others.isEmpty()) {
-            throw new OperationFailed(
-                    "pg_rewind would remove " + others.get(0) + ", which belongs to data that were kept: clone it");
-        }
-    }
-
-    private void runAgainst(Upstream upstream, Deadline deadline)
-            throws IOException, SQLException, OperationFailed, InterruptedException {
-        ServerSnapshot before = stopCleanly(deadline);
-        Optional<Divergence> divergence = keepAside(upstream, before, deadline);
-        on.rejoin().reached(Boundary.BEFORE_MARKER);
-        on.fence().restore();
-        WalSegments wal = new WalSegments(on.files().data().resolve("pg_wal"));
-        List<String> unarchived = wal.unarchived();
-        if (rewind(upstream, deadline)) {
-            wal.stillUnarchived(unarchived);
-            complete(upstream, deadline);
-        } else {
-            requireSameLine(upstream, divergence);
-            join(upstream, deadline);
-        }
-    }
-
-    /**
-     * pg_rewind goes by the timeline of the target's last checkpoint. A server that was promoted and lost before its first one has gone
-     * over to a timeline that pg_rewind does not look at (up to version 15), and would never follow.
-     */
-    private static void requireSameLine(Upstream upstream, Optional<Divergence> divergence) throws OperationFailed {
-        if (divergence.filter(Divergence::hasOwnTimeline).isPresent()) {
-            throw new OperationFailed("pg_rewind finds nothing to take back, although this node's WAL ends at "
-                    + divergence.get().end() + ", which node " + upstream.node() + " never had: clone it");
-        }
-    }
-
-    /**
-     * The program has seen that there is nothing to take back: the records of promotions did not tell. What the directory lacks of the
-     * upstream's line comes from there alone.
-     */
-    private void join(Upstream upstream, Deadline deadline)
-            throws IOException, SQLException, OperationFailed, InterruptedException {
-        Timeline theirs;
-        try (ServerSession session =
-                on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
-            theirs = new Timeline(Long.parseLong(session.text("SELECT timeline_id FROM pg_control_checkpoint()")));
-        }
-        Deadline soon = deadline.atMost(JOIN);
-        startTowards(upstream, soon);
-        soon.await("for WAL of timeline " + theirs, POLL, () -> isOn(theirs, soon));
-    }
-
-    /** A server that has not become consistent is not left running: it would be waited for, and have the wrong upstream one day. */
-    private void startTowards(Upstream upstream, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        boolean isConsistent = false;
+    private boolean isSourceUpSince(String startTime) {
         try {
-            new ServerStart(on).runTowards(upstream, deadline);
-            isConsistent = true;
-        } finally {
-            if (!isConsistent && !on.processes().endAll(END_LIMIT)) {
-                LOG.atError()
-                        .addKeyValue("node", on.settings().node())
-                        .log("a server that did not come up does not end");
-            }
-        }
-    }
-
-    /** Or on a later one, if the upstream was promoted once more. */
-    private boolean isOn(Timeline timeline, Deadline deadline) {
-        try (ServerSession session = on.sessions().openReplication(deadline.atMost(CONNECT))) {
-            return !timeline.isAfter(StandbyPosition.of(session).timeline());
-        } catch (SQLException e) {
-            LOG.atDebug().setCause(e).log("the server does not say where it is");
+            return source().ask(session -> session.text(START_TIME)).equals(startTime);
+        } catch (OperationFailed unreachable) {
             return false;
         }
     }
 
-    /**
-     * What was copied is of one piece only once the WAL up to the end of the copying has been replayed, and the last of it is with the
-     * upstream alone. Until then the marker stands: the directory is not to be trusted, and no server is left running in it.
-     */
-    private void complete(Upstream upstream, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        boolean isComplete = false;
-        try {
-            new SlotCopies(on).stage(upstream, deadline.atMost(SLOTS));
-            new ServerStart(on).runTowards(upstream, deadline);
-            on.rejoin().reached(Boundary.CONSISTENT);
-            on.incarnation().renew();
-            on.rejoin().reached(Boundary.INCARNATION_WRITTEN);
-            on.rejoin().end();
-            isComplete = true;
-        } finally {
-            if (!isComplete && !on.processes().endAll(END_LIMIT)) {
-                LOG.atError()
-                        .addKeyValue("node", on.settings().node())
-                        .log("a server whose rewind was not completed does not end");
-            }
+    /** pg_rewind removes whatever else it finds in their locations. */
+    private void requireOwnTablespaces() throws IOException, OperationFailed {
+        int release = DataDirectoryLook.majorVersion(on.files().data()).orElse(0);
+        List<Path> others = LinkedDirectories.ofOthers(on.files().data(), release);
+        if (!others.isEmpty()) {
+            throw new CloneRequired(
+                    "pg_rewind would remove " + others.get(0) + ", which belongs to data that were kept: clone it");
         }
     }
 
-    /** pg_rewind needs a target that was shut down cleanly; its own crash recovery would be ended by the fence. */
-    private ServerSnapshot stopCleanly(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    /**
+     * Checks the source, and waits for its first checkpoint after a promotion. Until then its control file names the previous timeline.
+     *
+     * @return the time at which the source was started
+     * @throws NotBegun saying what is missing
+     */
+    private String requireSource(ProgressNote note) throws IOException, OperationFailed, InterruptedException {
+        new ManagedFiles(on).writePassFile();
+        String startTime = source().ask(session -> session.text(START_TIME));
+        // The rewound server streams the WAL that makes it consistent.
+        source().requireReady(1);
+        source().requireSameSystem();
+        List<Optional<String>> unused = source().ask(session -> session.row(RIGHTS));
+        Deadline deadline = Deadline.in(stallLimit);
+        String awaited = "the first checkpoint of " + upstream.node() + " after its promotion";
+        while (!source().ask(session -> session.isTrue(HAS_CHECKPOINT))) {
+            if (deadline.hasPassed()) {
+                throw new NotBegun(awaited + " has not finished yet");
+            }
+            note.show("waiting for " + awaited);
+            Thread.sleep(POLL.toMillis());
+        }
+        return startTime;
+    }
+
+    private void begin(ProgressNote note) throws IOException, SQLException, OperationFailed, InterruptedException {
+        ServerSnapshot before = stopCleanly();
+        WalPosition end = before.endOr(new ServerStop(on).endOfWal(step()));
+        Optional<Divergence> divergence;
+        Optional<RewindState> state;
+        TimelineHistory theirs;
+        try (ServerSession session = openSource()) {
+            SourceWal source = new SourceWal(on, session);
+            theirs = source.history();
+            state = fork(end, source).map(fork -> new RewindState(Stage.COPYING, fork, end));
+            if (state.isPresent()) {
+                source.requireFrom(state.get().fork().lsn());
+            }
+            note.show("saving the WAL that only this node has");
+            divergence = new DivergentWal(on).keepAside(upstream, session, before, step());
+        }
+        prepare(state, note);
+        on.rejoin().reached(Boundary.BEFORE_MARKER);
+        on.rejoin().begin(operation(), state.map(RewindState::text));
+        RewindProgram.Outcome outcome = new RewindProgram(on, note).run(upstream, stallLimit);
+        if (!outcome.mayHaveChanged()) {
+            on.rejoin().end();
+            saved.discard();
+        }
+        outcome.requireSuccess();
+        if (outcome.mayHaveChanged()) {
+            recover(state, note);
+        } else {
+            recovery(note).join(divergence, theirs.timeline());
+        }
+    }
+
+    private void resume(RewindState state, ProgressNote note)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        if (state.stage() == Stage.RECOVERING) {
+            recovery(note).complete();
+            return;
+        }
+        if (state.stage() == Stage.COPYING) {
+            note.show("undoing the interrupted run of pg_rewind");
+            saved.undo();
+            record(state.at(Stage.UNDONE));
+        }
+        try (ServerSession session = openSource()) {
+            SourceWal source = new SourceWal(on, session);
+            // Only with the same fork does pg_rewind copy all the blocks again that the interrupted run has
+            // overwritten.
+            if (!fork(state.end(), source).equals(Optional.of(state.fork()))) {
+                throw new CloneRequired("cannot resume the rewind: the history of " + upstream.node()
+                        + " does not fork at " + state.fork() + ". This node will be cloned");
+            }
+            source.requireFrom(state.fork().lsn());
+        }
+        prepare(Optional.of(state), note);
+        record(state.at(Stage.COPYING));
+        RewindProgram.Outcome outcome = new RewindProgram(on, note).run(upstream, stallLimit);
+        outcome.requireSuccess();
+        if (!outcome.mayHaveChanged()) {
+            throw new CloneRequired(
+                    "cannot resume the rewind: pg_rewind finds nothing to do. This node will be cloned");
+        }
+        recover(Optional.of(state), note);
+    }
+
+    /** pg_rewind needs a target that was shut down cleanly; its own crash recovery would be stopped by the fence. */
+    private ServerSnapshot stopCleanly() throws IOException, OperationFailed, InterruptedException {
         ServerStop stop = new ServerStop(on);
-        ServerSnapshot before = ServerSnapshot.of(on, deadline);
-        stop.run(deadline);
-        if (!on.programs().controlData(on.files().data(), deadline).isCleanlyShutDown()) {
-            new ServerStart(on).run(deadline);
-            before = ServerSnapshot.of(on, deadline);
-            stop.run(deadline);
+        ServerSnapshot before = ServerSnapshot.of(on, step());
+        stop.run(step());
+        if (!control().isCleanlyShutDown()) {
+            new ServerStart(on).run(step());
+            before = ServerSnapshot.of(on, step());
+            stop.run(step());
         }
         return before;
     }
 
     /**
-     * Until its first checkpoint after a promotion has ended, the source's pg_control names the timeline before.
+     * Completes the WAL that pg_rewind reads, and saves it. A checkpoint after the fork has recycled the last common checkpoint on this node, and
+     * an interrupted run may have truncated segments; the source's replication slot holds both.
      *
-     * @throws NotBegun saying what is missing
+     * @param state empty if no fork is known, in which case pg_rewind is expected to find nothing to do
      */
-    private void requireSource(Upstream upstream, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        new ManagedFiles(on).writePassFile();
-        RejoinSource source = new RejoinSource(on, upstream, deadline);
-        // The rewound server gets from there the WAL that makes it consistent.
-        source.requireReady(1);
-        source.requireSameSystem();
-        List<Optional<String>> unused = source.ask(session -> session.row(RIGHTS));
-        String password = on.secrets().replicationPassword();
-        deadline.await(
-                "for the first checkpoint of " + upstream.node() + " after its promotion",
-                POLL,
-                () -> hasCheckpointOfItsTimeline(upstream, password, deadline));
-    }
-
-    private Optional<Divergence> keepAside(Upstream upstream, ServerSnapshot before, Deadline deadline)
+    private void prepare(Optional<RewindState> state, ProgressNote note)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        String password = on.secrets().replicationPassword();
-        try (ServerSession session = on.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
-            Optional<Divergence> kept = new DivergentWal(on).keepAside(upstream, session, before, deadline);
+        note.show("saving the WAL since the last common checkpoint");
+        try (ServerSession session = openSource()) {
+            SourceWal source = new SourceWal(on, session);
             RewindRoom.require(on, session);
-            new RescuedWal(on).hold(DivergentWal.historyOfUpstream(session), WalSegments.bytes(session), deadline);
-            return kept;
+            if (state.isPresent()) {
+                WalPosition end = state.get().end();
+                Lsn from = SavedFiles.earliestRedo(control(), state.get().fork().lsn());
+                source.fetchMissing(from, state.get().fork().lsn());
+                saved.save(source, new DivergentWal(on).historyOf(end.timeline()), from, end.lsn());
+            }
+            new RescuedWal(on).hold(source.history(), source.segmentBytes(), step());
         }
     }
 
-    private boolean hasCheckpointOfItsTimeline(Upstream upstream, String password, Deadline deadline)
-            throws OperationFailed {
-        try (ServerSession session = on.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
-            return session.isTrue("SELECT upper(lpad(to_hex(timeline_id), 8, '0'))"
-                    + " = left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) FROM pg_control_checkpoint()");
-        } catch (SQLException e) {
-            throw new NotBegun(UpstreamRefusal.words(upstream, e));
+    private void recover(Optional<RewindState> state, ProgressNote note)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        if (state.isPresent()) {
+            ControlData control = control();
+            try (ServerSession session = openSource()) {
+                SourceWal source = new SourceWal(on, session);
+                source.awaitFlushed(control.recoveryEnd().orElse(control.checkpoint()), step());
+                saved.supplyRecovery(source, state.get().fork().lsn());
+            }
+            record(state.get().at(Stage.RECOVERING));
         }
+        recovery(note).complete();
     }
 
-    /**
-     * The marker stands from before the first change; a run that changed nothing takes it away.
-     *
-     * @return whether the directory was changed
-     */
-    private boolean rewind(Upstream upstream, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        String conninfo =
-                UpstreamConfig.conninfo(
-                                StandbyName.ofCopy(on.settings().node()),
-                                upstream,
-                                on.files().passwords()) + " dbname="
-                        + UpstreamConfig.DATABASE;
-        on.rejoin().begin("rewind to " + upstream.node());
-        ProgramRun run = on.programs()
-                .run(
-                        "pg_rewind",
-                        List.of(
-                                "-D",
-                                on.files().data().toString(),
-                                "--source-server=" + conninfo,
-                                "--progress",
-                                "--no-ensure-shutdown"),
-                        deadline);
-        on.rejoin().reached(Boundary.PROGRAM_ENDED);
-        on.fence().restore();
-        new RescuedWal(on).keepRemoved();
-        on.rejoin().reached(Boundary.FENCE_RESTORED);
-        new ManagedFiles(on).cleanAutoConfig(on.files().data());
-        boolean isWholeOutput =
-                !run.isTimedOut() && run.isReadToEnd() && run.output().length() < WHOLE_OUTPUT;
-        boolean hasChangedNothing = isWholeOutput && !run.output().contains(CHANGES_BEGIN);
-        if (hasChangedNothing) {
-            on.rejoin().end();
-        }
-        if (!run.isSuccess()) {
-            throw new OperationFailed(
-                    "pg_rewind " + PROGRESS.matcher(run.summary()).replaceAll("")
-                            + (hasChangedNothing ? "" : " (the data directory is unfinished now: clone it)"));
-        }
-        return !hasChangedNothing;
+    private Optional<WalPosition> fork(WalPosition end, SourceWal source) throws IOException {
+        return Fork.between(new DivergentWal(on).historyOf(end.timeline()), end, source.history());
+    }
+
+    private void record(RewindState state) throws IOException {
+        on.rejoin().record(operation(), Optional.of(state.text()));
+    }
+
+    private String operation() {
+        return "rewind to " + upstream.node();
+    }
+
+    private RewindRecovery recovery(ProgressNote note) {
+        return new RewindRecovery(on, upstream, stallLimit, note);
+    }
+
+    private ControlData control() throws OperationFailed, InterruptedException {
+        return on.programs().controlData(on.files().data(), step());
+    }
+
+    private RejoinSource source() {
+        return new RejoinSource(on, upstream, step());
+    }
+
+    private ServerSession openSource() throws SQLException, OperationFailed {
+        return on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), step().atMost(CONNECT));
+    }
+
+    /** Returns the deadline for one step. Starting and stopping PostgreSQL extend it while they make progress. */
+    private Deadline step() {
+        return Deadline.in(stallLimit);
     }
 }

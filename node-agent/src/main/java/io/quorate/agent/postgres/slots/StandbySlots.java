@@ -3,11 +3,15 @@ package io.quorate.agent.postgres.slots;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.UpstreamConfig;
+import io.quorate.agent.postgres.rewind.SourceWal;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +35,13 @@ public final class StandbySlots {
             + " (SELECT setting::bigint AS bytes FROM pg_settings WHERE name = 'wal_segment_size') AS segment"
             + " WHERE slot_type = 'physical'";
 
+    private static final String IS_ENDANGERED = "slot_type = 'physical' AND NOT active AND wal_status = 'unreserved'";
+    private static final String ENDANGERED = "SELECT slot_name, restart_lsn::text FROM pg_replication_slots WHERE "
+            + IS_ENDANGERED + " AND NOT pg_is_in_recovery()";
+    private static final String ADVANCE =
+            "SELECT pg_replication_slot_advance(slot_name, greatest(restart_lsn, ?::pg_lsn))::text"
+                    + " FROM pg_replication_slots WHERE slot_name = ? AND " + IS_ENDANGERED;
+
     private StandbySlots() {}
 
     /** @param isLost PostgreSQL has invalidated it */
@@ -44,10 +55,40 @@ public final class StandbySlots {
                 drop(session, slot.getKey(), deadline);
             }
         }
+        createMissing(session, standbys);
+        advanceEndangered(session);
+    }
+
+    /** Creates the slots that do not exist. On a standby a new slot holds the WAL from the last restartpoint on. */
+    public static void createMissing(ServerSession session, Set<NodeId> standbys) throws SQLException {
         Set<String> present = present(session).keySet();
-        for (String slot : wanted) {
+        for (NodeId standby : standbys) {
+            String slot = UpstreamConfig.slotOf(standby);
             if (!present.contains(slot)) {
                 session.rows("SELECT slot_name FROM pg_create_physical_replication_slot(?, true)", slot);
+            }
+        }
+    }
+
+    /**
+     * Advances idle slots that the next checkpoint would invalidate to the next timeline fork. The WAL before the fork helps only a few nodes, and
+     * must not shorten the time for which {@code max_slot_wal_keep_size} holds the WAL from the fork on.
+     */
+    private static void advanceEndangered(ServerSession session) throws SQLException {
+        List<List<Optional<String>>> endangered = session.rows(ENDANGERED);
+        if (endangered.isEmpty()) {
+            return;
+        }
+        List<TimelineHistory.Fork> forks = SourceWal.historyOf(session).forks();
+        for (List<Optional<String>> slot : endangered) {
+            String name = slot.get(0).orElseThrow();
+            Lsn restart = Lsn.parse(slot.get(1).orElseThrow());
+            Optional<Lsn> fork = forks.stream()
+                    .map(TimelineHistory.Fork::lsn)
+                    .filter(lsn -> lsn.isAfter(restart))
+                    .findFirst();
+            if (UpstreamConfig.isOurSlot(name) && fork.isPresent()) {
+                session.rows(ADVANCE, fork.get().toString(), name);
             }
         }
     }

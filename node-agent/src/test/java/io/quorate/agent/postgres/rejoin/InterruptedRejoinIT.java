@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
@@ -71,7 +72,7 @@ class InterruptedRejoinIT {
     @EnumSource(
             value = Boundary.class,
             names = {"MARKER_SET", "PROGRAM_ENDED", "FENCE_RESTORED", "CONSISTENT", "INCARNATION_WRITTEN"})
-    void a_rewind_whose_agent_is_lost_is_never_started_and_ends_in_a_clone(Boundary boundary)
+    void a_rewind_whose_agent_is_lost_is_never_started_and_can_be_replaced_by_a_clone(Boundary boundary)
             throws InterruptedException {
         TestServer left = diverge();
         String life = left.incarnation().orElseThrow();
@@ -82,6 +83,23 @@ class InterruptedRejoinIT {
         assertThat(left.failed(left.server().rewindTo(primary().asUpstream(), LIMIT)))
                 .contains("clone it");
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
+        assertFollows(left, life);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = Boundary.class,
+            names = {"MARKER_SET", "PROGRAM_ENDED", "CONSISTENT"})
+    void a_rewind_whose_agent_is_lost_can_be_resumed_by_the_next_agent(Boundary boundary) throws InterruptedException {
+        TestServer left = diverge();
+        String life = left.incarnation().orElseThrow();
+
+        lose(left, boundary, server -> server.rewindTo(primary().asUpstream(), LIMIT));
+
+        RejoinSteps steps = left.server().rejoinSteps().orElseThrow();
+        assertThat(steps.canResumeRewind()).isTrue();
+        left.done(steps.resumeRewind(primary().asUpstream(), LIMIT));
+        assertThat(steps.canResumeRewind()).isFalse();
         assertFollows(left, life);
     }
 

@@ -1,0 +1,27 @@
+package io.quorate.agent.postgres;
+
+import io.quorate.consensus.model.NodeId;
+import java.time.Duration;
+import java.util.Set;
+
+/** Provides the steps that spare a node a clone or a rewind. The rules of {@link PostgresServer} apply to the operations. */
+public interface RejoinSteps {
+
+    /**
+     * Creates the standbys' replication slots before a promotion. They then hold the WAL from this server's last restartpoint on, which the first
+     * checkpoint after the promotion would otherwise remove. A lagging standby and a former primary may need that WAL.
+     */
+    ActionResult<Void> reserveWal(Set<NodeId> standbys, Duration deadline);
+
+    /** Returns whether an interrupted rewind has left what {@link #resumeRewind} needs. Does not block; any thread may call it. */
+    boolean canResumeRewind();
+
+    /** Finishes an interrupted rewind, from the same primary or another one. It ends like {@link PostgresServer#rewindTo}. */
+    ActionResult<Void> resumeRewind(Upstream upstream, Duration stallLimit);
+
+    /**
+     * Stops a standby that would wait for the rest of a record that the upstream never had, and removes that record. Does nothing if the standby
+     * has no such record, or can get past it by streaming.
+     */
+    ActionResult<Void> discardIncompleteRecord(Upstream upstream, Duration stallLimit);
+}

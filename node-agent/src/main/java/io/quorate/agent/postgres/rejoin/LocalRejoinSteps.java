@@ -1,0 +1,94 @@
+package io.quorate.agent.postgres.rejoin;
+
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.RejoinSteps;
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.lifecycle.Attempts;
+import io.quorate.agent.postgres.lifecycle.ServerStop;
+import io.quorate.agent.postgres.lifecycle.UpstreamQuestion;
+import io.quorate.agent.postgres.rewind.WalFiles;
+import io.quorate.agent.postgres.slots.StandbySlots;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+
+/** Implements {@link RejoinSteps} for the PostgreSQL on this machine. */
+public final class LocalRejoinSteps implements RejoinSteps {
+    private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    /** A primary with any load writes past the incomplete record in this time, which saves the restart. */
+    private static final Duration BEFORE_RESTART = Duration.ofMillis(1500);
+
+    private final ServerContext on;
+    private final Takeover takeover;
+
+    /** Verifies that the data directory is this node's to change, and kills programs that an earlier agent left working in it. */
+    @FunctionalInterface
+    public interface Takeover {
+        void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException;
+    }
+
+    public LocalRejoinSteps(ServerContext on, Takeover takeover) {
+        this.on = on;
+        this.takeover = takeover;
+    }
+
+    @Override
+    public ActionResult<Void> reserveWal(Set<NodeId> standbys, Duration deadline) {
+        return Attempts.settle("create replication slots", deadline, limit -> {
+            try (ServerSession session = on.sessions().openQuickly(limit)) {
+                StandbySlots.createMissing(session, standbys);
+            }
+            return ActionResult.done();
+        });
+    }
+
+    @Override
+    public boolean canResumeRewind() {
+        return on.rejoin().resumeState().isPresent();
+    }
+
+    @Override
+    public ActionResult<Void> resumeRewind(Upstream upstream, Duration stallLimit) {
+        return Attempts.settle("rewind", stallLimit, limit -> {
+            on.live().promise().requireAllowed(upstream);
+            takeover.run(limit);
+            new RewindRun(on, upstream, stallLimit).resume();
+            return ActionResult.done();
+        });
+    }
+
+    @Override
+    public ActionResult<Void> discardIncompleteRecord(Upstream upstream, Duration stallLimit) {
+        return Attempts.settle("discard an incomplete WAL record", stallLimit, limit -> {
+            Deadline grace = Deadline.in(BEFORE_RESTART);
+            Optional<WalPosition> record = blockingRecord(upstream);
+            while (record.isPresent() && !grace.hasPassed()) {
+                Thread.sleep(POLL.toMillis());
+                record = blockingRecord(upstream);
+            }
+            if (record.isPresent()) {
+                takeover.run(limit);
+                new ServerStop(on).run(limit);
+                long segmentBytes = on.programs()
+                        .controlData(on.files().data(), Deadline.in(stallLimit))
+                        .walSegmentBytes();
+                new WalFiles(on.files().wal(), segmentBytes).discardFrom(record.get());
+            }
+            return ActionResult.done();
+        });
+    }
+
+    private Optional<WalPosition> blockingRecord(Upstream upstream) throws IOException, SQLException, OperationFailed {
+        return new UpstreamQuestion(on, upstream, Deadline.in(QUESTION)).blockingRecord();
+    }
+}

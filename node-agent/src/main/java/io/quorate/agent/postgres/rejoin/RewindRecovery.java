@@ -1,0 +1,143 @@
+package io.quorate.agent.postgres.rejoin;
+
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.access.ControlData;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.Divergence;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.Problems.ProgressNote;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.StandbyPosition;
+import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.lifecycle.ServerStart;
+import io.quorate.agent.postgres.lifecycle.ServerStop;
+import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.rewind.RecoveryWatch;
+import io.quorate.agent.postgres.rewind.SavedFiles;
+import io.quorate.agent.postgres.rewind.WalFiles;
+import io.quorate.agent.postgres.slots.SlotCopies;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts PostgreSQL after pg_rewind, with the source as its upstream, and waits until it is a usable standby. */
+final class RewindRecovery {
+    private static final Logger LOG = LoggerFactory.getLogger(RewindRecovery.class);
+    private static final Duration END_LIMIT = Duration.ofSeconds(10);
+    private static final Duration CONNECT = Duration.ofSeconds(5);
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    /** How long a consistent server may make no progress towards the source's timeline. It keeps running afterwards. */
+    private static final Duration JOIN_STALL = Duration.ofSeconds(30);
+
+    /** The WAL that the logical slots need came with the rewind. */
+    private static final Duration SLOTS = Duration.ofSeconds(10);
+
+    private final ServerContext on;
+    private final Upstream upstream;
+    private final Duration stallLimit;
+    private final ProgressNote note;
+
+    RewindRecovery(ServerContext on, Upstream upstream, Duration stallLimit, ProgressNote note) {
+        this.on = on;
+        this.upstream = upstream;
+        this.stallLimit = stallLimit;
+        this.note = note;
+    }
+
+    /**
+     * Recovers a rewound data directory. It is consistent only when the WAL up to the end of the copy has been replayed. Until then the marker
+     * stays, and a failure leaves no server running.
+     */
+    void complete() throws IOException, OperationFailed, InterruptedException {
+        boolean isComplete = false;
+        try {
+            new SavedFiles(on).discard();
+            new SlotCopies(on).stage(upstream, Deadline.in(SLOTS));
+            start();
+            on.rejoin().reached(Boundary.CONSISTENT);
+            on.incarnation().renew();
+            on.rejoin().reached(Boundary.INCARNATION_WRITTEN);
+            on.rejoin().end();
+            isComplete = true;
+        } finally {
+            killUnless(isComplete);
+        }
+    }
+
+    /** Brings a data directory in which pg_rewind found nothing to rewind onto the source's timeline, or a later one. */
+    void join(Optional<Divergence> divergence, Timeline theirs)
+            throws IOException, OperationFailed, InterruptedException {
+        if (divergence.isPresent()) {
+            discardUnreplayed(divergence.get(), theirs);
+        }
+        boolean isConsistent = false;
+        try {
+            start();
+            isConsistent = true;
+        } finally {
+            killUnless(isConsistent);
+        }
+        Deadline.afterStall(JOIN_STALL, this::position)
+                .await(
+                        "for WAL of timeline " + theirs,
+                        POLL,
+                        () -> position()
+                                .filter(at -> !theirs.isAfter(at.timeline()))
+                                .isPresent());
+    }
+
+    /**
+     * pg_rewind ignores WAL that a standby has received but not replayed. The next start would replay it, and the standby would then have diverged.
+     * Copies of it have been kept by now.
+     */
+    private void discardUnreplayed(Divergence divergence, Timeline theirs)
+            throws IOException, OperationFailed, InterruptedException {
+        WalPosition fork = divergence.fork();
+        WalPosition replayed = new ServerStop(on).endOfWal(Deadline.in(stallLimit));
+        // Up to version 15, pg_rewind overlooks a timeline on which the target has not completed a checkpoint.
+        if (divergence.hasOwnTimeline()
+                || fork.timeline().equals(theirs)
+                || replayed.lsn().isAfter(fork.lsn())) {
+            throw new CloneRequired("pg_rewind finds nothing to take back, although this node's WAL ends at "
+                    + divergence.end() + ", which node " + upstream.node() + " never had: clone it");
+        }
+        String unused = on.incarnation().renew();
+        new WalFiles(on.files().wal(), control().walSegmentBytes()).discardFrom(fork);
+    }
+
+    private void start() throws IOException, OperationFailed, InterruptedException {
+        ControlData control = control();
+        RecoveryWatch watch =
+                new RecoveryWatch(on, upstream, control.recoveryEnd().orElse(control.checkpoint()), note);
+        new ServerStart(on).runTowards(upstream, watch, Deadline.in(stallLimit));
+    }
+
+    private ControlData control() throws OperationFailed, InterruptedException {
+        return on.programs().controlData(on.files().data(), Deadline.in(stallLimit));
+    }
+
+    /** A server that is not consistent must not keep running: the agent would wait for it, and could not change its upstream. */
+    private void killUnless(boolean isConsistent) {
+        if (!isConsistent && !on.processes().endAll(END_LIMIT)) {
+            LOG.atError()
+                    .addKeyValue("node", on.settings().node())
+                    .log("could not kill PostgreSQL after its recovery from a rewind failed");
+        }
+    }
+
+    private Optional<WalPosition> position() {
+        try (ServerSession session = on.sessions().openReplication(Deadline.in(CONNECT))) {
+            return Optional.of(StandbyPosition.of(session));
+        } catch (SQLException e) {
+            LOG.atDebug().setCause(e).log("could not read the WAL position of the standby");
+            return Optional.empty();
+        }
+    }
+}

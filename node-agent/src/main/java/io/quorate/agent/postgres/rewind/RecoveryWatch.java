@@ -1,0 +1,105 @@
+package io.quorate.agent.postgres.rewind;
+
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.Problems.ProgressNote;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.UpstreamRefusal;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.ProcessStatus;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Detects within seconds that the recovery of a rewound server cannot finish. The server accepts no connections yet, so the segment that it reads
+ * is taken from the title of its startup process. When recovery stays in a segment that is incomplete on this node, the source is asked for it.
+ */
+public final class RecoveryWatch {
+    private static final Pattern TITLE = Pattern.compile("\\bstartup +(?:recovering|waiting for) ([0-9A-F]{24})\\b");
+    private static final Duration INTERVAL = Duration.ofMillis(500);
+    private static final Duration STALL = Duration.ofSeconds(3);
+    private static final Duration CONNECT = Duration.ofSeconds(3);
+
+    /** Allows for a restart of the source. After that the rewind is resumed from whichever node is then the primary. */
+    private static final Duration SOURCE_OUTAGE = Duration.ofSeconds(15);
+
+    /** A title alternates between the timelines that may hold a segment, so only the rest of the name is compared. */
+    private static final int TIMELINE_DIGITS = 8;
+
+    private final ServerContext on;
+    private final Upstream upstream;
+    private final WalPosition target;
+    private final ProgressNote note;
+    private Deadline nextCheck = Deadline.in(INTERVAL);
+    private Deadline nextQuestion = Deadline.in(STALL);
+    private Optional<Deadline> outage = Optional.empty();
+    private String current = "";
+
+    /** @param target the position that recovery has to reach to be consistent */
+    public RecoveryWatch(ServerContext on, Upstream upstream, WalPosition target, ProgressNote note) {
+        this.on = on;
+        this.upstream = upstream;
+        this.target = target;
+        this.note = note;
+    }
+
+    /** Checks the recovery. It may be called as often as the caller polls. */
+    public void check() throws IOException, OperationFailed {
+        if (!nextCheck.hasPassed()) {
+            return;
+        }
+        nextCheck = Deadline.in(INTERVAL);
+        Optional<String> segment = segmentInTitle();
+        note.show("replaying WAL up to " + target.lsn()
+                + segment.map(name -> ", now in segment " + name).orElse(""));
+        if (segment.isEmpty()) {
+            return;
+        }
+        if (!segment.get().substring(TIMELINE_DIGITS).equals(current)) {
+            current = segment.get().substring(TIMELINE_DIGITS);
+            nextQuestion = Deadline.in(STALL);
+            outage = Optional.empty();
+        } else if (nextQuestion.hasPassed()) {
+            askSource(segment.get());
+            nextQuestion = Deadline.in(STALL);
+        }
+    }
+
+    private void askSource(String awaited) throws IOException, OperationFailed {
+        try (ServerSession session =
+                on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), Deadline.in(CONNECT))) {
+            SourceWal source = new SourceWal(on, session);
+            outage = Optional.empty();
+            long segment = source.segmentOf(awaited);
+            if (source.hasRemoved(segment)
+                    && !new WalFiles(on.files().wal(), source.segmentBytes()).isFilled(source.nameOf(segment))) {
+                throw source.removed(segment);
+            }
+            if (!source.leadsThrough(target)) {
+                throw new CloneRequired("the rewound server has to recover up to " + target.lsn() + " on timeline "
+                        + target.timeline() + ", which is not in the history of the primary " + upstream.node()
+                        + ". This node will be cloned");
+            }
+        } catch (SQLException e) {
+            outage = outage.or(() -> Optional.of(Deadline.in(SOURCE_OUTAGE)));
+            if (outage.get().hasPassed()) {
+                throw new SourceLost(
+                        "recovery waits for WAL segment " + awaited + ": " + UpstreamRefusal.words(upstream, e));
+            }
+        }
+    }
+
+    private Optional<String> segmentInTitle() {
+        return on.processes().all().stream()
+                .map(pid -> TITLE.matcher(String.join(" ", ProcessStatus.argumentsOf(pid))))
+                .filter(Matcher::find)
+                .map(title -> title.group(1))
+                .findAny();
+    }
+}

@@ -1,0 +1,156 @@
+package io.quorate.agent.postgres.rewind;
+
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.process.DurableFiles;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+
+/**
+ * Records the size of every relation file before pg_rewind runs, and removes what an interrupted run has appended or created.
+ *
+ * <p>pg_rewind copies all other files in full on every run. Of a relation's main fork it copies only the blocks that the target's WAL names, and
+ * whatever lies beyond the target's file size. A second run copies the same blocks again, but it would trust the data that the first run appended,
+ * which may be incomplete or may come from a source that has since lost it. The list is streamed, because there may be millions of files.
+ */
+final class RelationSizes {
+    private static final Pattern MAIN_FORK = Pattern.compile("([0-9]{1,10})(?:\\.([1-9][0-9]{0,8}))?");
+    private static final String TABLESPACES = "pg_tblspc";
+    private static final String END_OF_LIST = "";
+
+    private final Path data;
+    private final Path list;
+
+    RelationSizes(Path data, Path list) {
+        this.data = data;
+        this.list = list;
+    }
+
+    /** Writes the tablespaces, then each directory with the names and sizes of its files. */
+    void record() throws IOException {
+        try (DataOutputStream out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(list)))) {
+            out.writeUTF(tablespaces());
+            for (Path directory : directories()) {
+                out.writeUTF(data.relativize(directory).toString());
+                try (DirectoryStream<Path> files = relationFiles(directory)) {
+                    for (Path file : files) {
+                        out.writeUTF(String.valueOf(file.getFileName()));
+                        out.writeLong(Files.size(file));
+                    }
+                }
+                out.writeUTF(END_OF_LIST);
+            }
+            out.writeUTF(END_OF_LIST);
+        }
+        WalFiles.sync(list);
+    }
+
+    /** Truncates the files that have grown and removes those that are new, durably. Files that have shrunk are left for pg_rewind to extend. */
+    void restore() throws IOException, OperationFailed {
+        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(list)))) {
+            // A new link may lead to files that are not this node's, so nothing is removed there.
+            if (!in.readUTF().equals(tablespaces())) {
+                throw new CloneRequired("cannot resume the rewind: it has added or removed a tablespace");
+            }
+            Set<Path> unlisted = new HashSet<>(directories());
+            for (String name = in.readUTF(); !name.equals(END_OF_LIST); name = in.readUTF()) {
+                Path directory = data.resolve(name);
+                long[] listed = truncateListed(directory, in);
+                if (unlisted.remove(directory)) {
+                    removeOthers(directory, listed);
+                }
+            }
+            for (Path directory : unlisted) {
+                removeOthers(directory, new long[0]);
+            }
+        }
+    }
+
+    /** Returns the sorted keys of the listed files. */
+    private static long[] truncateListed(Path directory, DataInputStream in) throws IOException {
+        LongStream.Builder keys = LongStream.builder();
+        for (String name = in.readUTF(); !name.equals(END_OF_LIST); name = in.readUTF()) {
+            long size = in.readLong();
+            keys.add(key(name));
+            Path file = directory.resolve(name);
+            if (!Files.notExists(file) && Files.size(file) > size) {
+                try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                    channel.truncate(size).force(true);
+                }
+            }
+        }
+        return keys.build().sorted().toArray();
+    }
+
+    private static void removeOthers(Path directory, long[] listed) throws IOException {
+        try (DirectoryStream<Path> files = relationFiles(directory)) {
+            for (Path file : files) {
+                if (Arrays.binarySearch(listed, key(String.valueOf(file.getFileName()))) < 0) {
+                    Files.delete(file);
+                }
+            }
+        }
+        DurableFiles.syncDirectory(directory);
+    }
+
+    /** Packs the file node and the segment number into one value. */
+    private static long key(String name) throws IOException {
+        Matcher parts = MAIN_FORK.matcher(name);
+        if (!parts.matches()) {
+            throw new IOException("invalid relation file name \"" + name + "\" in the list of file sizes");
+        }
+        return Long.parseLong(parts.group(1)) << Integer.SIZE
+                | (parts.group(2) == null ? 0 : Long.parseLong(parts.group(2)));
+    }
+
+    private static DirectoryStream<Path> relationFiles(Path directory) throws IOException {
+        return Files.newDirectoryStream(
+                directory,
+                file -> MAIN_FORK.matcher(String.valueOf(file.getFileName())).matches() && !Files.isDirectory(file));
+    }
+
+    private String tablespaces() throws IOException {
+        return subdirectories(data.resolve(TABLESPACES), "*").stream()
+                .map(link -> String.valueOf(link.getFileName()))
+                .sorted()
+                .toList()
+                .toString();
+    }
+
+    /** Returns {@code global} and the directory of each database in each tablespace. */
+    private List<Path> directories() throws IOException {
+        List<Path> all = new ArrayList<>(List.of(data.resolve("global")));
+        all.addAll(subdirectories(data.resolve("base"), "[0-9]*"));
+        String version = Files.readString(data.resolve("PG_VERSION")).strip();
+        for (Path tablespace : subdirectories(data.resolve(TABLESPACES), "*")) {
+            for (Path ofVersion : subdirectories(tablespace, "PG_" + version + "_*")) {
+                all.addAll(subdirectories(ofVersion, "[0-9]*"));
+            }
+        }
+        return all;
+    }
+
+    private static List<Path> subdirectories(Path directory, String glob) throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
+            entries.forEach(found::add);
+        }
+        found.removeIf(entry -> !Files.isDirectory(entry));
+        return found;
+    }
+}

@@ -1,0 +1,79 @@
+package io.quorate.agent.postgres.rewind;
+
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.Problems.ProgressNote;
+import io.quorate.agent.postgres.access.StandbyName;
+import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
+import io.quorate.agent.postgres.access.UpstreamConfig;
+import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.archive.RescuedWal;
+import io.quorate.agent.postgres.config.ManagedFiles;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.ProgramRun;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Runs pg_rewind once, and restores the files of Quorate that it removes or replaces. The data directory must be marked as unfinished. */
+public final class RewindProgram {
+    /** With {@code --progress}, pg_rewind prints this just before "the point of no return" ({@code pg_rewind.c}). */
+    private static final String CHANGES_BEGIN = "need to copy";
+
+    private final ServerContext on;
+    private final ProgressNote note;
+
+    public RewindProgram(ServerContext on, ProgressNote note) {
+        this.on = on;
+        this.note = note;
+    }
+
+    /** @param mayHaveChanged false only if it is certain that the data directory is as it was */
+    public record Outcome(ProgramRun run, boolean mayHaveChanged) {
+        public void requireSuccess() throws OperationFailed {
+            if (!run.isSuccess()) {
+                throw new OperationFailed("pg_rewind " + TransferProgress.summary(run));
+            }
+        }
+    }
+
+    /** @param stallLimit how long pg_rewind may go without doing any work */
+    public Outcome run(Upstream upstream, Duration stallLimit)
+            throws IOException, OperationFailed, InterruptedException {
+        on.fence().restore();
+        WalSegments wal = new WalSegments(on.files().wal());
+        List<String> unarchived = wal.unarchived();
+        TransferProgress progress = new TransferProgress(note);
+        AtomicBoolean hasBegunChanges = new AtomicBoolean();
+        Deadline deadline = Deadline.afterIdleProgram(stallLimit).extendedBy(() -> {
+            if (!hasBegunChanges.get()) {
+                note.show("reading the WAL since the last common checkpoint");
+            }
+            return progress.measure();
+        });
+        ProgramRun run = on.programs().run("pg_rewind", arguments(upstream), deadline, line -> {
+            hasBegunChanges.compareAndSet(false, line.contains(CHANGES_BEGIN));
+            progress.read(line);
+        });
+        on.rejoin().reached(Boundary.PROGRAM_ENDED);
+        on.fence().restore();
+        new RescuedWal(on).keepRemoved();
+        wal.stillUnarchived(unarchived);
+        on.rejoin().reached(Boundary.FENCE_RESTORED);
+        new ManagedFiles(on).cleanAutoConfig(on.files().data());
+        return new Outcome(run, hasBegunChanges.get() || !run.isReadToEnd());
+    }
+
+    private List<String> arguments(Upstream upstream) {
+        String conninfo = UpstreamConfig.conninfo(
+                StandbyName.ofCopy(on.settings().node()), upstream, on.files().passwords());
+        return List.of(
+                "-D",
+                on.files().data().toString(),
+                "--source-server=" + conninfo + " dbname=" + UpstreamConfig.DATABASE,
+                "--progress",
+                "--no-ensure-shutdown");
+    }
+}

@@ -1,0 +1,213 @@
+package io.quorate.agent.postgres.rewind;
+
+import io.quorate.agent.postgres.access.ControlData;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.FileTree;
+import io.quorate.consensus.model.Lsn;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Saves, outside the data directory, what pg_rewind destroys and this node still needs.
+ *
+ * <ul>
+ *   <li>Recovery after the rewind starts at the redo position of the last common checkpoint. pg_rewind keeps the WAL only from that checkpoint's
+ *       record on (older minor versions not even that), and the source may have recycled the rest.
+ *   <li>To repeat an interrupted run, pg_rewind needs this node's own WAL, timeline history files and control file, and the original
+ *       {@link RelationSizes}.
+ * </ul>
+ *
+ * PostgreSQL must be stopped for all methods.
+ */
+public final class SavedFiles {
+    private static final String NAME = "rewind";
+    private static final String CONTROL = "pg_control";
+    private static final String BACKUP_LABEL = "backup_label";
+    private static final Pattern REDO = Pattern.compile("START WAL LOCATION: ([0-9A-F]+/[0-9A-F]+)");
+
+    /** The recorded end of a primary's WAL is the start of its shutdown checkpoint record, which may reach into the next segment. */
+    private static final long LAST_RECORD_BYTES = 8192;
+
+    private final ServerContext on;
+    private final Path wal;
+
+    public SavedFiles(ServerContext on) {
+        this.on = on;
+        this.wal = on.files().wal();
+    }
+
+    /** Returns a position that is not after the redo position of the last checkpoint before the fork. */
+    public static Lsn earliestRedo(ControlData control, Lsn fork) {
+        return fork.isAfter(control.checkpoint().lsn()) ? control.redo() : new Lsn(0);
+    }
+
+    /** Saves everything durably, and replaces what an earlier attempt has saved. */
+    public void save(SourceWal source, TimelineHistory ours, Lsn from, Lsn end) throws IOException, OperationFailed {
+        discard();
+        Path directory = chooseDirectory();
+        on.writer().makeDirectory(directory);
+        long last = source.segmentOf(new Lsn(end.value() + LAST_RECORD_BYTES));
+        for (String name : new WalSegments(wal).names()) {
+            long segment = source.segmentOf(name);
+            if (segment >= source.segmentOf(from) && segment <= last && ours.includes(WalSegments.timeline(name))) {
+                saveSegment(source, name, directory);
+            }
+        }
+        for (String name : historyFiles(wal)) {
+            copy(wal.resolve(name), directory.resolve(name));
+        }
+        copy(on.files().control(), directory.resolve(CONTROL));
+        sizes(directory).record();
+        DurableFiles.syncDirectory(directory);
+    }
+
+    /**
+     * pg_rewind unlinks a file that the source lacks, so a hard link preserves it. It overwrites a file of the same name in place, so that one
+     * needs a copy, unless it can be fetched from the source again.
+     */
+    private void saveSegment(SourceWal source, String name, Path directory) throws IOException, OperationFailed {
+        if (!source.has(name)) {
+            linkOrCopy(wal.resolve(name), directory.resolve(name));
+        } else if (!source.reserves(name)) {
+            copy(wal.resolve(name), directory.resolve(name));
+        }
+    }
+
+    /** Makes the data directory a valid target for pg_rewind again, after a run that PostgreSQL has not been started on. Idempotent. */
+    public void undo() throws IOException, OperationFailed {
+        Path directory = existingDirectory()
+                .orElseThrow(() -> new CloneRequired("cannot resume the rewind: its saved files have been removed"));
+        sizes(directory).restore();
+        for (String name : new WalSegments(directory).names()) {
+            restore(directory.resolve(name));
+        }
+        for (String name : historyFiles(directory)) {
+            restore(directory.resolve(name));
+        }
+        // In place, as PostgreSQL writes it: the file's inode is part of the data directory's identity.
+        Files.write(on.files().control(), Files.readAllBytes(directory.resolve(CONTROL)), StandardOpenOption.WRITE);
+        WalFiles.sync(on.files().control());
+        on.writer().delete(on.files().data().resolve(BACKUP_LABEL));
+    }
+
+    /**
+     * Completes {@code pg_wal} after a successful pg_rewind, from the redo position in {@code backup_label} to the fork. Only files of the source's
+     * history are restored, so recovery never reads the WAL that was rewound.
+     *
+     * @throws CloneRequired if neither server has one of the segments
+     */
+    public void supplyRecovery(SourceWal source, Lsn fork) throws IOException, SQLException, OperationFailed {
+        Matcher redo = REDO.matcher(Files.readString(on.files().data().resolve(BACKUP_LABEL)));
+        if (!redo.find()) {
+            throw new OperationFailed("pg_rewind wrote a backup_label without a start location");
+        }
+        Optional<Path> directory = existingDirectory();
+        for (long segment = source.segmentOf(Lsn.parse(redo.group(1))); segment <= source.segmentOf(fork); segment++) {
+            String name = source.nameOf(segment);
+            if (source.isLocal(name)) {
+                continue;
+            }
+            Optional<Path> saved = directory.map(each -> each.resolve(name)).filter(Files::exists);
+            if (saved.isPresent()) {
+                new WalSegments(wal).markArchived(on.writer(), name);
+                restore(saved.get());
+            } else if (source.has(name)) {
+                source.fetch(name);
+            } else if (source.hasRemoved(segment)) {
+                throw source.removed(segment);
+            }
+        }
+    }
+
+    /** Removes the saved files. This must precede a start, because PostgreSQL recycles the segments that they are linked to. */
+    public void discard() throws IOException {
+        for (Path directory : candidates()) {
+            if (Files.exists(directory)) {
+                FileTree.remove(directory);
+            }
+        }
+    }
+
+    /** A file with a further link may be waiting for the archive elsewhere. It is copied, so that PostgreSQL cannot overwrite it. */
+    private void restore(Path saved) throws IOException, OperationFailed {
+        Path file = wal.resolve(String.valueOf(saved.getFileName()));
+        if (Files.exists(file) && Files.isSameFile(file, saved)) {
+            return;
+        }
+        Path part = wal.resolve(saved.getFileName() + ".part");
+        Files.deleteIfExists(part);
+        if (Files.getAttribute(saved, "unix:nlink").equals(1)) {
+            linkOrCopy(saved, part);
+        } else {
+            copy(saved, part);
+        }
+        on.writer().rename(part, file);
+    }
+
+    private void linkOrCopy(Path from, Path to) throws IOException, OperationFailed {
+        try {
+            Files.createLink(to, from);
+        } catch (FileSystemException otherVolume) {
+            copy(from, to);
+        }
+    }
+
+    private void copy(Path from, Path to) throws IOException, OperationFailed {
+        Path directory = to.resolveSibling(".").normalize();
+        long free = directory.toFile().getUsableSpace();
+        if (free > 0 && free - on.settings().reserved().bytes() < Files.size(from)) {
+            throw new OperationFailed("no space left in " + directory + " for the WAL that the rewind has to preserve");
+        }
+        on.writer().copy(from, to);
+    }
+
+    private RelationSizes sizes(Path directory) {
+        return new RelationSizes(on.files().data(), directory.resolve("relation_sizes"));
+    }
+
+    private static List<String> historyFiles(Path directory) throws IOException {
+        List<String> names = new ArrayList<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + TimelineHistory.SUFFIX)) {
+            files.forEach(file -> names.add(String.valueOf(file.getFileName())));
+        }
+        return names;
+    }
+
+    private Optional<Path> existingDirectory() throws IOException {
+        return candidates().stream().filter(Files::exists).findFirst();
+    }
+
+    /** Prefers the file system of {@code pg_wal}, where hard links take neither time nor space. */
+    private Path chooseDirectory() throws IOException {
+        Object device = Files.getAttribute(wal, "unix:dev");
+        List<Path> candidates = candidates();
+        for (Path candidate : candidates) {
+            Path parent = candidate.resolveSibling(".");
+            if (Files.isWritable(parent) && device.equals(Files.getAttribute(parent, "unix:dev"))) {
+                return candidate;
+            }
+        }
+        return candidates.get(0);
+    }
+
+    private List<Path> candidates() throws IOException {
+        Path outside = Files.isSymbolicLink(wal) && Files.exists(wal)
+                ? wal.toRealPath()
+                : on.files().data();
+        return List.of(on.files().state().resolve(NAME), outside.resolveSibling(outside.getFileName() + "." + NAME));
+    }
+}

@@ -1,0 +1,197 @@
+package io.quorate.agent.postgres.rewind;
+
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.access.UpstreamConfig;
+import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Lists the WAL that the source server of a rewind has at one moment, and fetches segments from it. Segments are identified by number. */
+public final class SourceWal {
+    private static final int CHUNK_BYTES = 1 << 20;
+    private static final Duration POLL = Duration.ofMillis(50);
+
+    private final ServerContext on;
+    private final ServerSession session;
+    private final TimelineHistory history;
+    private final long segmentBytes;
+    private final Lsn flushed;
+    private final Set<String> names;
+    private final Optional<Lsn> reservedFrom;
+
+    /** @param session a session with the source server, which must stay open for {@link #fetch} */
+    public SourceWal(ServerContext on, ServerSession session) throws SQLException {
+        this.on = on;
+        this.session = session;
+        this.history = historyOf(session);
+        this.segmentBytes = WalSegments.bytes(session);
+        this.flushed = flushPosition();
+        this.names = session.rows("SELECT pg_ls_dir('pg_wal', true, false)").stream()
+                .flatMap(row -> row.get(0).stream())
+                .collect(Collectors.toSet());
+        this.reservedFrom = session
+                .rows(
+                        "SELECT restart_lsn::text FROM pg_replication_slots"
+                                + " WHERE slot_name = ? AND wal_status IN ('reserved', 'extended')",
+                        UpstreamConfig.slotOf(on.settings().node()))
+                .stream()
+                .flatMap(row -> row.get(0).stream())
+                .map(Lsn::parse)
+                .findFirst();
+    }
+
+    /** Reads the history of the timeline on which a primary writes. */
+    public static TimelineHistory historyOf(ServerSession primary) throws SQLException {
+        String number = primary.text("SELECT left(pg_walfile_name(pg_current_wal_insert_lsn()), 8)");
+        Timeline timeline = new Timeline(Long.parseLong(number, 16));
+        if (timeline.number() == 1) {
+            return TimelineHistory.first();
+        }
+        String text = primary.text(
+                "SELECT convert_from(pg_read_binary_file(?), 'UTF8')", "pg_wal/" + TimelineHistory.fileName(timeline));
+        return TimelineHistory.parse(timeline, text);
+    }
+
+    public TimelineHistory history() {
+        return history;
+    }
+
+    public long segmentBytes() {
+        return segmentBytes;
+    }
+
+    long segmentOf(Lsn lsn) {
+        return Long.divideUnsigned(lsn.value(), segmentBytes);
+    }
+
+    long segmentOf(String name) {
+        return segmentOf(WalSegments.start(name, segmentBytes));
+    }
+
+    /** Returns the file that recovery reads for this segment. A segment in which a timeline begins belongs to the new timeline. */
+    String nameOf(long segment) {
+        Lsn lastByte = new Lsn((segment + 1) * segmentBytes - 1);
+        return WalSegments.name(history.timelineFrom(lastByte), lastByte, segmentBytes);
+    }
+
+    boolean has(String name) {
+        return names.contains(name);
+    }
+
+    /** Returns whether the source has removed this segment, as opposed to not having written it yet. */
+    boolean hasRemoved(long segment) {
+        return segment < segmentOf(flushed) && !has(nameOf(segment));
+    }
+
+    /** Returns whether the source holds this file as part of its own history, and this node's replication slot keeps it there. */
+    boolean reserves(String name) {
+        long segment = segmentOf(name);
+        return has(name)
+                && name.equals(nameOf(segment))
+                && reservedFrom.filter(lsn -> segmentOf(lsn) <= segment).isPresent();
+    }
+
+    /** Returns whether the source's history contains the position, or can still reach it on its current timeline. */
+    boolean leadsThrough(WalPosition position) {
+        return history.timeline().equals(position.timeline())
+                || history.forks().stream()
+                        .anyMatch(fork -> fork.timeline().equals(position.timeline())
+                                && !position.lsn().isAfter(fork.lsn()));
+    }
+
+    /**
+     * Waits until the source has flushed the position that a rewound server must reach. pg_rewind takes the insert position, which a crash of the
+     * source can lose and an idle source may not flush for a long time. The commit of an empty transaction makes it do so.
+     */
+    public void awaitFlushed(WalPosition target, Deadline deadline)
+            throws SQLException, OperationFailed, InterruptedException {
+        if (!leadsThrough(target)) {
+            throw new SourceLost("the primary has lost the WAL up to " + target + " that pg_rewind relied on");
+        }
+        if (target.lsn().isAfter(flushed)) {
+            session.execute("SET synchronous_commit = local");
+            session.execute("SELECT txid_current()");
+        }
+        while (target.lsn().isAfter(flushPosition())) {
+            if (deadline.hasPassed()) {
+                throw new OperationFailed(
+                        "the primary did not flush its WAL up to " + target + " " + deadline.describe());
+            }
+            Thread.sleep(POLL.toMillis());
+        }
+    }
+
+    private Lsn flushPosition() throws SQLException {
+        return Lsn.parse(session.text("SELECT pg_current_wal_flush_lsn()::text"));
+    }
+
+    /** Checks that the source still has its WAL from the fork on. A rewound server can get that WAL nowhere else. */
+    public void requireFrom(Lsn fork) throws CloneRequired {
+        if (hasRemoved(segmentOf(fork))) {
+            throw removed(segmentOf(fork));
+        }
+    }
+
+    /** The words "has already been removed" select the advice in {@code clusterctl status}. */
+    CloneRequired removed(long segment) {
+        return new CloneRequired("WAL segment " + nameOf(segment)
+                + " has already been removed from the primary, and the rewound server cannot recover without it."
+                + " This node will be cloned; increase max_slot_wal_keep_size to allow a longer absence");
+    }
+
+    /** Fetches the segments before the fork that are missing or truncated in {@code pg_wal}, back to the given position or the source's oldest. */
+    public void fetchMissing(Lsn from, Lsn fork) throws IOException, SQLException {
+        for (long segment = segmentOf(fork) - 1; segment >= segmentOf(from); segment--) {
+            String name = nameOf(segment);
+            if (!isLocal(name)) {
+                if (!has(name)) {
+                    return;
+                }
+                fetch(name);
+            }
+        }
+    }
+
+    /** Returns whether {@code pg_wal} has the file at its full size. pg_rewind truncates a file before it copies it. */
+    boolean isLocal(String name) throws IOException {
+        Path file = on.files().wal().resolve(name);
+        return Files.exists(file) && Files.size(file) == segmentBytes;
+    }
+
+    /** Copies a segment into {@code pg_wal}. It is marked as archived, because archiving it is the source's task. */
+    void fetch(String name) throws IOException, SQLException {
+        Path part = on.files().wal().resolve(name + ".part");
+        on.writer().write(part, "");
+        try (OutputStream content = Files.newOutputStream(part)) {
+            for (long offset = 0; offset < segmentBytes; offset += CHUNK_BYTES) {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw new InterruptedIOException("interrupted while fetching WAL segment " + name);
+                }
+                content.write(HexFormat.of()
+                        .parseHex(session.text(
+                                "SELECT encode(pg_read_binary_file(?, ?::bigint, " + CHUNK_BYTES + ", false), 'hex')",
+                                "pg_wal/" + name,
+                                Long.toString(offset))));
+            }
+        }
+        WalFiles.sync(part);
+        new WalSegments(on.files().wal()).markArchived(on.writer(), name);
+        on.writer().rename(part, on.files().wal().resolve(name));
+    }
+}

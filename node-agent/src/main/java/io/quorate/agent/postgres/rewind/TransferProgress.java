@@ -1,0 +1,43 @@
+package io.quorate.agent.postgres.rewind;
+
+import io.quorate.agent.postgres.access.Problems.ProgressNote;
+import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.process.Progress;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads the {@code --progress} output of pg_rewind and pg_basebackup, and shows it in the node's status. Thread-safe. */
+public final class TransferProgress implements Progress {
+    private static final Pattern LINE = Pattern.compile("(?m)^ *([0-9]+)/([0-9]+) kB \\(([0-9]+%)\\).*\\R?");
+    private static final long KB_PER_MB = 1024;
+
+    private final ProgressNote note;
+    private volatile Optional<Long> copiedKb = Optional.empty();
+
+    public TransferProgress(ProgressNote note) {
+        this.note = note;
+    }
+
+    /** Takes one line of the program's output. */
+    public void read(String line) {
+        Matcher progress = LINE.matcher(line);
+        if (progress.lookingAt()) {
+            long copied = Long.parseLong(progress.group(1));
+            copiedKb = Optional.of(copied);
+            note.show("copied " + copied / KB_PER_MB + " of " + Long.parseLong(progress.group(2)) / KB_PER_MB + " MB ("
+                    + progress.group(3) + ")");
+        }
+    }
+
+    @Override
+    public Optional<Long> measure() {
+        return copiedKb;
+    }
+
+    /** Describes how the program ended, without its progress lines. */
+    public static String summary(ProgramRun run) {
+        String messages = LINE.matcher(run.output()).replaceAll("").replace("waiting for checkpoint", "");
+        return new ProgramRun(run.exitCode(), messages, run.isTimedOut(), run.isReadToEnd()).summary();
+    }
+}

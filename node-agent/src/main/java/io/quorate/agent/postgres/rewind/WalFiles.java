@@ -1,0 +1,137 @@
+package io.quorate.agent.postgres.rewind;
+
+import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.process.DurableFiles;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.WalPosition;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+import java.util.List;
+
+/** Reads and cuts off the segments in {@code pg_wal}. The offsets are those of {@code access/xlog_internal.h}, the same in all supported versions. */
+public final class WalFiles {
+    private static final int PAGE_ADDRESS_OFFSET = 8;
+    private static final int PAGE_SIZE_OFFSET = 36;
+    private static final int PAGE_HEADER = 24;
+    private static final int FIRST_PAGE_HEADER = 40;
+    private static final int RECORD_HEADER = 24;
+    private static final int SMALLEST_PAGE = 1024;
+    private static final int ZEROS = 1 << 16;
+
+    private final Path wal;
+    private final long segmentBytes;
+
+    public WalFiles(Path wal, long segmentBytes) {
+        this.wal = wal;
+        this.segmentBytes = segmentBytes;
+    }
+
+    /**
+     * Returns whether the record at the given position extends beyond the received WAL. Such a record can never be replayed. The answer comes from
+     * the record's length, so it does not depend on how far replay has come. It is false if the length cannot be determined.
+     */
+    public boolean isIncomplete(WalPosition start, Lsn received) throws IOException {
+        Path file = fileOf(start);
+        long pageBytes =
+                Files.exists(file) ? read(file, PAGE_SIZE_OFFSET, Integer.BYTES).getInt(0) : 0;
+        if (pageBytes < SMALLEST_PAGE) {
+            return false;
+        }
+        long position = skipHeader(start.lsn().value(), pageBytes);
+        if (position + Integer.BYTES > received.value()) {
+            return true;
+        }
+        long remaining = read(file, position % segmentBytes, Integer.BYTES).getInt(0);
+        if (remaining < RECORD_HEADER) {
+            return false;
+        }
+        while (remaining > 0 && position <= received.value()) {
+            position = skipHeader(position, pageBytes);
+            long onPage = Math.min(remaining, pageBytes - position % pageBytes);
+            position += onPage;
+            remaining -= onPage;
+        }
+        return position > received.value();
+    }
+
+    private long skipHeader(long position, long pageBytes) {
+        if (position % segmentBytes == 0) {
+            return position + FIRST_PAGE_HEADER;
+        }
+        return position % pageBytes == 0 ? position + PAGE_HEADER : position;
+    }
+
+    /** Returns whether the segment has been written up to its last page. A recycled or partly received one has another address there. */
+    boolean isFilled(String name) throws IOException {
+        Path file = wal.resolve(name);
+        if (Files.notExists(file) || Files.size(file) != segmentBytes) {
+            return false;
+        }
+        long pageBytes = read(file, PAGE_SIZE_OFFSET, Integer.BYTES).getInt(0);
+        if (pageBytes < SMALLEST_PAGE || pageBytes > segmentBytes) {
+            return false;
+        }
+        long lastPage = segmentBytes - pageBytes;
+        return read(file, lastPage + PAGE_ADDRESS_OFFSET, Long.BYTES).getLong(0)
+                == WalSegments.start(name, segmentBytes).value() + lastPage;
+    }
+
+    /**
+     * Removes the WAL of one timeline from the given position on. PostgreSQL must be stopped, and must not have replayed beyond the position. The
+     * newest segment is removed first, so a crash leaves WAL that merely ends earlier.
+     */
+    public void discardFrom(WalPosition position) throws IOException {
+        Path first = fileOf(position);
+        WalSegments segments = new WalSegments(wal);
+        List<String> later = segments.names().stream()
+                .filter(name -> WalSegments.timeline(name).equals(position.timeline()))
+                .filter(name -> WalSegments.start(name, segmentBytes).isAfter(position.lsn()))
+                .sorted(Comparator.reverseOrder())
+                .toList();
+        for (String name : later) {
+            segments.forget(name);
+            Files.delete(wal.resolve(name));
+        }
+        DurableFiles.syncDirectory(wal);
+        if (Files.exists(first)) {
+            segments.forget(String.valueOf(first.getFileName()));
+            zeroFrom(first, position.lsn().value() % segmentBytes);
+        }
+    }
+
+    private void zeroFrom(Path file, long start) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            for (long offset = start; offset < segmentBytes; ) {
+                offset += channel.write(ByteBuffer.allocate((int) Math.min(ZEROS, segmentBytes - offset)), offset);
+            }
+            channel.force(true);
+        }
+    }
+
+    private Path fileOf(WalPosition position) {
+        return wal.resolve(WalSegments.name(position.timeline(), position.lsn(), segmentBytes));
+    }
+
+    private static ByteBuffer read(Path file, long offset, int length) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.nativeOrder());
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            if (channel.read(bytes, offset) != length) {
+                throw new EOFException("could not read " + length + " bytes at offset " + offset + " of " + file);
+            }
+        }
+        return bytes;
+    }
+
+    static void sync(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.force(true);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package io.quorate.agent.postgres.rejoin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.postgres.local.StallingRelay;
+import io.quorate.agent.postgres.local.TestServer;
+import io.quorate.agent.postgres.local.TestServers;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests a standby that has received more WAL from the former primary than the new primary has, and has not replayed it. */
+class IncompleteRecordIT {
+    private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+    private static final String ROWS = "SELECT id::text FROM kept ORDER BY 1";
+    private static final int WITHIN_THE_SEGMENT = 400 << 10;
+    private static final int INTO_THE_NEXT_SEGMENT = 17 << 20;
+
+    private TestServers servers;
+    private TestServer former;
+    private TestServer successor;
+    private TestServer standby;
+
+    @BeforeEach
+    void create() throws IOException {
+        servers = TestServers.create(3);
+        former = servers.node(0);
+        successor = servers.node(1);
+        standby = servers.node(2);
+        servers.makePrimary(former);
+        former.execute("CREATE TABLE kept (id int)");
+        servers.makeStandby(successor, former);
+        servers.makeStandby(standby, former);
+        former.execute("INSERT INTO kept VALUES (1)");
+        awaitRows(successor, "1");
+        awaitRows(standby, "1");
+        successor.done(successor.server().cutReceiver(successor.epoch(), LIMIT));
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        servers.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {WITHIN_THE_SEGMENT, INTO_THE_NEXT_SEGMENT})
+    void a_standby_with_an_incomplete_record_follows_without_a_restart(int received) throws IOException {
+        failOverInARecord(received);
+        Optional<Long> postmaster = standby.processes().postmaster();
+        writeRecord(successor, received);
+
+        assertThat(verdict()).isIn(Verdict.READY, Verdict.FITS);
+        standby.done(standby.server().follow(successor.asUpstream(), LIMIT));
+
+        successor.execute("INSERT INTO kept VALUES (2)");
+        awaitRows(standby, "1", "2");
+        assertThat(standby.processes().postmaster()).isEqualTo(postmaster);
+    }
+
+    @Test
+    void an_incomplete_record_that_reaches_beyond_an_idle_primary_is_discarded() throws IOException {
+        failOverInARecord(INTO_THE_NEXT_SEGMENT);
+        Optional<String> incarnation = standby.incarnation();
+
+        assertThat(verdict()).isEqualTo(Verdict.INCOMPLETE_RECORD);
+        standby.done(
+                standby.server().rejoinSteps().orElseThrow().discardIncompleteRecord(successor.asUpstream(), LIMIT));
+        servers.startStandby(standby, successor);
+
+        successor.execute("INSERT INTO kept VALUES (2)");
+        awaitRows(standby, "1", "2");
+        assertThat(standby.incarnation()).isEqualTo(incarnation);
+    }
+
+    @Test
+    void complete_records_beyond_the_fork_are_never_replayed() {
+        standby.execute("SELECT pg_wal_replay_pause()");
+        former.execute("INSERT INTO kept VALUES (-1)");
+        String end = former.query("SELECT pg_current_wal_flush_lsn()::text").get(0);
+        awaitOnStandby("pg_last_wal_receive_lsn() >= '" + end + "'");
+        failOver();
+
+        assertThat(verdict()).isEqualTo(Verdict.DIVERGED);
+        standby.done(standby.server().rewindTo(successor.asUpstream(), LIMIT));
+        servers.startStandby(standby, successor);
+
+        successor.execute("INSERT INTO kept VALUES (2)");
+        awaitRows(standby, "1", "2");
+    }
+
+    /** Fails over when the standby has received about this many bytes of one record, and the successor none of it. */
+    private void failOverInARecord(int received) throws IOException {
+        standby.done(standby.server().cutReceiver(standby.epoch(), LIMIT));
+        try (StallingRelay relay = new StallingRelay(former.settings().port(), received)) {
+            writeRecord(former, 2 * received);
+            standby.done(standby.server().follow(former.asUpstreamAt(relay.port()), LIMIT));
+            servers.await(relay::hasStalled, () -> "the relay has stalled");
+            awaitOnStandby("pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > " + (received - (300 << 10)));
+        }
+        failOver();
+    }
+
+    private void failOver() {
+        assertThat(former.server().endAtOnce(LIMIT)).isTrue();
+        standby.done(standby.server().cutReceiver(standby.epoch(), LIMIT));
+        servers.promote(successor, 3);
+    }
+
+    private static void writeRecord(TestServer node, int bytes) {
+        node.execute("SELECT pg_logical_emit_message(true, 'test', repeat('x', " + bytes + "))");
+    }
+
+    private Verdict verdict() {
+        return standby.done(standby.server().askUpstream(successor.asUpstream(), LIMIT))
+                .verdict();
+    }
+
+    private void awaitOnStandby(String condition) {
+        servers.await(() -> standby.query("SELECT " + condition).equals(List.of("t")), () -> condition);
+    }
+
+    private void awaitRows(TestServer node, String... rows) {
+        servers.await(
+                () -> node.query("SELECT to_regclass('kept')::text").contains("kept")
+                        && node.query(ROWS).equals(List.of(rows)),
+                () -> node.settings().node() + " has the rows " + List.of(rows) + ": " + node.query(ROWS));
+    }
+}
