@@ -15,15 +15,17 @@
 #                 ended with all that works beside it, also when the data directory has been renamed: see `follow_server`.
 #   guard.SEAT.pid     the guard's pid; who finds another living guard's there has been replaced, and leaves
 #   guard.SEAT.alive   "PID CENTISECONDS": the guard's last round
+#   guard.SEAT.delay   "PID CENTISECONDS DELAY": the time and the result of the last `rehearse`, or "PID 0 0" before the first.
+#                      Guards of earlier versions do not write this file, and the agent replaces them.
 #
 # Whatever cannot be read as one of these counts as a deadline that has passed: a missing file, a garbled line, a deadline
 # of another boot, a clock that does not answer, a lease directory that vanished. FIRED and WAITING_SINCE are the guard's own,
 # see `again`.
 # The log goes to stderr, the noise of what may fail to stdout: start it with /dev/null there, it opens none itself.
 #
-# How late: a round comes every 200 ms, and when the deadline is due; finding the processes takes about 10 us each of all
-# that the machine runs. The last process is gone 15 ms after the deadline on a machine at rest, and up to 170 ms with eight
-# busy programs for each processor (decisions/0002); the agent measures it where it runs, and the lease's margin pays for it.
+# Delay: a round runs every 200 ms and at the deadline. The guard then signals the recorded postmaster and its children before
+# it logs or scans /proc, because a process with a pending SIGKILL executes nothing more, however long it takes to exit. The guard
+# measures this delay against the real server (`rehearse`), and the lease margin covers it.
 # Two shells: a round costs little, and the process that sleeps after it ten times as much. bash can wait without one, so the
 # guard goes on in bash, where that is installed, once its first round has found nothing to do (`calm_down`). Whatever needs
 # a process is done in sh: when none can be had bash stands still for up to 15 s, while sh goes on (`again`). Where sh is bash,
@@ -51,6 +53,11 @@ fresh=50
 longest_trial=6000
 # For so long bash tries to get a process.
 longest_fork=1600
+# In centiseconds: the interval between rehearsals, and how far ahead the deadline must be for one.
+rehearsal_interval=500
+rehearsal_distance=300
+# In centiseconds: a guard that is runnable is starved or busy, not dead, and is not replaced before this silence.
+longest_starvation=3000
 
 # It outlives the agent, the agent's terminal and everybody's polite requests.
 trap '' HUP INT QUIT TERM USR1 USR2 ALRM PIPE TSTP TTIN TTOU
@@ -66,6 +73,7 @@ again() {
     exec sh "$self" "$data" "$lease" "$seat" "$boot_id_file" "$fired" "$waiting_since" 2>&3 4<&-
 }
 leaving='' is_mute='' is_heard='' server_boot='' server_pid='' server_start=''
+is_ending='' next_round='' next_rehearsal=0
 trap again EXIT
 
 # From here on in sh, if it is bash that reads this. bash goes on where this program can no longer be read.
@@ -144,18 +152,35 @@ is_passed() {
 # tells it from a later process of the same number. What was read last counts when the lease directory has been renamed as well.
 find_server() {
     server=
+    read_postmaster && [ ! "/proc/$server_pid/cwd" -ef "$data" ] && is_postmaster_running && server=$server_pid
+}
+
+read_postmaster() {
     [ ! -f "$lease/postmaster" ] || read -r server_boot server_pid server_start nothing <"$lease/postmaster" || return
     [ "$server_boot" = "$boot_id" ] || return
     case $server_pid in
-        '' | *[!0-9]*) return ;;
+        '' | 0* | *[!0-9]*) return 1 ;;
     esac
-    [ ! "/proc/$server_pid/cwd" -ef "$data" ] || return
+}
+
+is_postmaster_running() {
     stat=
     read -r stat <"/proc/$server_pid/stat" || return
     # After the name, which may hold anything: the state first, the start as the 20th.
     # shellcheck disable=SC2086 # fields, to be split
     set -- ${stat##*) }
-    [ "$1" = Z ] || [ "${20}" != "$server_start" ] || server=$server_pid
+    [ "$1" != Z ] && [ "${20}" = "$server_start" ]
+}
+
+# Sends the first signal to the recorded postmaster, then the second to its children and to the postmaster. A stopped postmaster
+# neither forks nor reaps, so the list of its children is stable. Fails if the recorded postmaster is not running.
+signal_server() {
+    read_postmaster && is_postmaster_running && kill "-$1" "$server_pid" || return
+    children=
+    read -r children <"/proc/$server_pid/task/$server_pid/children"
+    # shellcheck disable=SC2086 # pids, to be split
+    kill "-$2" $children "$server_pid"
+    return 0
 }
 
 # A server goes on when its directory is renamed, removed or covered by another file system, and is no longer found by the name.
@@ -183,15 +208,18 @@ works_there() {
 find_processes() {
     # Anew each time: its number may belong to a stranger while the last of its sessions still has to end.
     find_server
-    found='' seen='' unknown='' displaced='' is_following=''
+    found='' seen='' unknown='' displaced='' is_following='' scanned=0
     [ . -ef / ] || is_following=yes
     for entry in /proc/[0-9]*; do
         [ "$entry" != "/proc/$$" ] || seen=yes
+        scanned=$((scanned + 1))
+        [ -z "$is_ending" ] || [ $((scanned % 200)) -ne 0 ] || beat_while_ending
         works_there "$entry" || continue
         name=
         read -r name <"$entry/comm"
         case $name in
             postgres | postmaster)
+                [ -z "$is_ending" ] || kill -STOP "${entry#/proc/}"
                 found="$found ${entry#/proc/}"
                 [ -z "$is_following" ] || [ "$entry/cwd" -ef "$data" ] || displaced=yes
                 ;;
@@ -214,19 +242,49 @@ rest() {
     sleep "$1"
 }
 
-# All are stopped before the first is killed, so that the postmaster neither starts another nor recovers; what it started
-# meanwhile is found by the next look. Killing the postmaster alone would leave its sessions writing.
+# Shows the agent and the other guard that this guard is at work, so that neither replaces it.
+beat_while_ending() {
+    read_clock
+    [ -z "$began" ] || beat
+}
+
+# Kills what `signal_server` cannot know: sessions that outlived their postmaster, and a server that no agent has recorded. Each
+# process is stopped as soon as it is found, so that a postmaster neither forks nor starts crash recovery. Returns when all have exited.
 # shellcheck disable=SC2086 # pids, to be split
 end_postgres() {
-    find_processes
-    [ -z "$found" ] || log "ending$found"
-    while [ -n "$found$unknown" ]; do
-        [ -z "$found" ] || { kill -STOP $found; kill -KILL $found; }
-        [ -z "$began" ] || beat
-        # The dying need the processor, too. A bash that would have to ask for a process first goes on at once.
-        [ -n "$is_bash_all" ] && [ -z "$can_wait" ] || rest 0.01
+    is_ending=yes is_logged=
+    while :; do
+        read_clock
+        scan_start=$now
         find_processes
+        [ -n "$found$unknown" ] || break
+        [ -z "$found" ] || kill -KILL $found
+        beat_while_ending
+        [ -z "$found" ] || [ -n "$is_logged" ] || { log "ending$found"; is_logged=yes; }
+        # Killed processes need CPU time to exit, and a guard with a real-time priority would leave them none between long scans.
+        # A bash that would have to fork in order to wait continues at once.
+        case $((${now:-0} - ${scan_start:-0})) in
+            0 | 1) scan_pause=0.01 ;;
+            *) scan_pause=0.2 ;;
+        esac
+        [ -n "$is_bash_all" ] && [ -z "$can_wait" ] || rest "$scan_pause"
     done
+    is_ending=
+}
+
+# Measures the delay that a fence would have now: how late this round began, plus the time to send the null signal to every process
+# of the real server.
+rehearse() {
+    case $value in
+        [1-9]*) [ -n "$other" ] && [ -n "$next_round" ] && [ -n "$is_heard" ] || return ;;
+        *) return ;;
+    esac
+    [ "$now" -ge "$next_rehearsal" ] && [ $((value - now)) -gt $rehearsal_distance ] || return
+    [ "$next_round" -le "$now" ] || next_round=$now
+    next_rehearsal=$((now + rehearsal_interval))
+    signal_server 0 0 || return
+    read_clock
+    [ -z "$now" ] || echo "$$ $now $((now - next_round))" 1<>"$lease/guard.$seat.delay"
 }
 
 # From here on programs are run.
@@ -256,6 +314,7 @@ raise_fence() {
 
 # Files are written over, not truncated: who reads in between finds what was there before. The first line counts.
 write_pid() {
+    echo "$$ 0 0" 1<>"$lease/guard.$seat.delay"
     echo "$$" 1<>"$lease/guard.$seat.pid"
 }
 
@@ -290,6 +349,15 @@ is_replaced() {
     [ "$last_pid" = "$holder" ] && [ $((now - last_round)) -le $fresh ]
 }
 
+is_runnable() {
+    stat=
+    read -r stat <"/proc/$1/stat" || return
+    case ${stat##*) } in
+        R*) return 0 ;;
+        *) return 1 ;;
+    esac
+}
+
 # What has been acted upon is passed on: a server that was started since, behind the fence, is left alone. The agent may
 # have started one as well: the later of the two keeps the seat. A guard that nobody hears starts none: it would be one more that
 # nobody hears.
@@ -299,6 +367,7 @@ watch_other() {
     [ "$last_round" -gt "$waiting_since" ] || last_round=$waiting_since
     [ $((now - last_round)) -le $fresh ] || [ ! -p "$lease/guard.$other.wake" ] || echo 1<>"$lease/guard.$other.wake"
     [ $((now - last_round)) -gt $longest_silence ] && has_time || return
+    [ $((now - last_round)) -gt $longest_starvation ] || ! is_runnable "$last_pid" || return
     need_processes
     waiting_since=$now
     log "guard $other has made no round for long: starting it again"
@@ -317,7 +386,11 @@ watch() {
 # tried again in every round, until the agent writes something else.
 fire() {
     if [ "$order" != "$fired" ]; then
+        # The log may be on a disk that hangs, so the signals come first.
+        if signal_server STOP KILL; then is_signalled=yes; else is_signalled=; fi
         log "deadline passed: $order"
+        read_clock
+        [ -z "$is_signalled" ] || log "sent SIGKILL to postmaster $server_pid and its children"
         end_postgres
         fired=$order
         is_fence_due=yes
@@ -339,25 +412,27 @@ round() {
     fi
     follow_server
     if [ ! -d "$lease" ]; then
-        log "$lease has vanished"
         order="vanished"
         fire
+        log "$lease has vanished"
         leave
     fi
     read_order
     if is_passed; then
         fire
+        beat
     else
         fired='' is_fence_due=''
         [ "$value" != stop ] || leave
+        beat
+        rehearse
     fi
-    beat
     watch
 }
 
 # A round comes when the deadline is due, not up to 0.2 s later. Failing, this makes the guard busy, and never late.
 pause() {
-    left=
+    left='' next_round=${now:+$((now + 20))}
     case $value in
         [1-9]*) [ -z "$now" ] || [ "$order" = "$fired" ] || left=$((value - now)) ;;
     esac

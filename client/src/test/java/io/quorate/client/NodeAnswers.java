@@ -3,6 +3,7 @@ package io.quorate.client;
 import io.quorate.proto.v1.ArchiverFigures;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.DiskFigures;
+import io.quorate.proto.v1.ProtectionFigures;
 import io.quorate.proto.v1.RaftFigures;
 import io.quorate.proto.v1.ServerFigures;
 import io.quorate.proto.v1.SlotFigures;
@@ -40,6 +41,10 @@ public final class NodeAnswers {
                 .setClockMs(1_700_000_000_000L)
                 .setRaft(RaftFigures.newBuilder().setLeader("n2").setTerm(7).setAppliedIndex(2_000))
                 .setGuards(2)
+                .setProtection(ProtectionFigures.newBuilder()
+                        .setMethod("cgroup")
+                        .setProcesses(12)
+                        .setStopTimeMs(10))
                 .addDisks(disk("data", 43))
                 .addDisks(disk("wal", 43))
                 .addDisks(disk("state", 60))

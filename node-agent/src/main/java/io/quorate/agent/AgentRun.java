@@ -11,7 +11,7 @@ import io.quorate.agent.lifetime.ServiceNotices;
 import io.quorate.agent.lifetime.SocketLink;
 import io.quorate.agent.lifetime.StopOrder;
 import io.quorate.agent.postgres.LocalSocket;
-import io.quorate.agent.postgres.ServerAccount;
+import io.quorate.agent.scheduling.ProtectionMethod;
 import io.quorate.agent.transport.OwnTransport;
 import io.quorate.consensus.ratis.LogStartException;
 import java.io.IOException;
@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** One run of the program: found or come back, run until told to stop or until it must leave, say why. */
@@ -106,8 +107,14 @@ final class AgentRun {
 
     private AgentExit runUntilEnd(AgentConfig config, boolean isBootstrap, Optional<Duration> patience)
             throws IOException {
+        Set<ProtectionMethod> protection;
         try {
-            LocalServer local = LocalServers.of(config, guardScript(), ServerAccount.ofAgent());
+            protection = ProtectionMethod.allowedBy(System.getenv());
+        } catch (IllegalArgumentException invalid) {
+            return refuse(AgentExit.CONFIGURATION, String.valueOf(invalid.getMessage()));
+        }
+        try {
+            LocalServer local = LocalServers.ofAgent(config, guardScript(), protection);
             local.lookAhead();
             boolean mayFound = FoundingProcess.mayFound(config, isBootstrap);
             OwnTransport transport = OwnTransport.of(config, mayFound);

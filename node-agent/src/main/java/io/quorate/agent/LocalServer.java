@@ -4,6 +4,8 @@ import io.quorate.agent.api.WatchedServer;
 import io.quorate.agent.fencing.Guard;
 import io.quorate.agent.fencing.GuardStopTime;
 import io.quorate.agent.fencing.LeaseGuard;
+import io.quorate.agent.fencing.LoadReport;
+import io.quorate.agent.fencing.LoadWatch;
 import io.quorate.agent.fencing.StopTimeWatch;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.local.AdoptedServer;
@@ -22,6 +24,7 @@ import java.util.function.BooleanSupplier;
  * @param guards the guard's processes; empty on a witness
  * @param fence ends the server at once and puts the standing fence back; depends on nothing else of the agent
  * @param trials tries how long the guard needs; empty on a witness
+ * @param load checks the protection from the server's load; empty on a witness, and in commands that run no agent
  * @param watched what people watch of it; empty on a witness
  * @param settings brings the settings that are the same on all nodes to the server; empty on a witness
  * @param upkeep puts right what the cluster relies on in the server; empty on a witness
@@ -35,6 +38,7 @@ public record LocalServer(
         Optional<Guard> guards,
         BooleanSupplier fence,
         Optional<StopTimeWatch> trials,
+        Optional<LoadWatch> load,
         Optional<WatchedServer> watched,
         Optional<NodeSettings> settings,
         Optional<ServerUpkeep> upkeep,
@@ -49,11 +53,14 @@ public record LocalServer(
      * sessions, and a restarted agent has to have looked before it may renew its lease. Begins to try the guard as well, but later
      * where a deadline is to be adopted: the processor is wanted for that.
      */
-    void lookAhead() {
+    void lookAhead() throws InterruptedException {
         trials.ifPresent(trial -> trial.start(holdsDeadline() ? AFTER_ADOPTION : Duration.ZERO));
         Thread look = new Thread(server::observe, "first-look");
         look.setDaemon(true);
         look.start();
+        if (load.isPresent()) {
+            load.get().start();
+        }
     }
 
     /** Why the data that this node brings must not found a cluster, as things stand. */
@@ -78,7 +85,13 @@ public record LocalServer(
 
     /** What is known of how long the guard needs. */
     GuardStopTime stopTime() {
-        return trials.map(StopTimeWatch::current).orElse(NO_GUARD);
+        GuardStopTime tried = trials.map(StopTimeWatch::current).orElse(NO_GUARD);
+        return loadReport().map(LoadReport::stopTime).map(tried::withServer).orElse(tried);
+    }
+
+    /** Returns how the server's load can affect fencing, if that is known. */
+    Optional<LoadReport> loadReport() {
+        return load.flatMap(LoadWatch::report);
     }
 
     /**
@@ -98,6 +111,7 @@ public record LocalServer(
     @Override
     public void close() {
         trials.ifPresent(StopTimeWatch::close);
+        load.ifPresent(LoadWatch::close);
         closing.run();
     }
 }

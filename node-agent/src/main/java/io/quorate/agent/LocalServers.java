@@ -5,6 +5,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.fencing.FencedEnd;
 import io.quorate.agent.fencing.Guard;
+import io.quorate.agent.fencing.LoadWatch;
 import io.quorate.agent.fencing.ProcessGuard;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.fencing.StopTimeWatch;
@@ -14,14 +15,18 @@ import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.OwnData;
 import io.quorate.agent.process.DataDirectoryProcesses;
 import io.quorate.agent.process.LastServer;
+import io.quorate.agent.scheduling.LoadProtection;
+import io.quorate.agent.scheduling.ProtectionMethod;
 import io.quorate.agent.time.BootClock;
 import io.quorate.agent.time.BootId;
 import io.quorate.agent.time.ProcUptimeClock;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Makes what a node has of PostgreSQL, from its configuration. */
 public final class LocalServers {
@@ -34,20 +39,38 @@ public final class LocalServers {
      * @throws UncheckedIOException if this machine does not tell which boot it is in: without that no deadline can be trusted
      */
     public static LocalServer of(AgentConfig config, Path guardScript, ServerAccount account) {
+        return config.postgres().isEmpty() ? WitnessServer.local() : of(config, guardScript, account, Optional.empty());
+    }
+
+    /** Creates the parts for an agent that keeps running, and protects it from the server's load with the allowed methods. */
+    static LocalServer ofAgent(AgentConfig config, Path guardScript, Set<ProtectionMethod> allowed)
+            throws IOException, InterruptedException {
         if (config.postgres().isEmpty()) {
             return WitnessServer.local();
         }
-        Path data = config.postgres().get().data();
+        LoadProtection protection = LoadProtection.establish(allowed);
+        ServerAccount account = ServerAccount.ofAgent().withWorkloadPrefix(protection.workloadPrefix());
+        return of(config, guardScript, account, Optional.of(protection));
+    }
+
+    private static LocalServer of(
+            AgentConfig config, Path guardScript, ServerAccount account, Optional<LoadProtection> protection) {
+        Path data = config.postgres().orElseThrow().data();
         Path lease = config.directories().lease();
         BootClock clock = new ProcUptimeClock();
         BootId boot = BootId.read();
         LastServer last = LastServer.in(lease, boot);
         OwnData own = OwnData.in(
-                data, config.directories().postgres(), config.postgres().get().adopt());
+                data,
+                config.directories().postgres(),
+                config.postgres().orElseThrow().adopt());
         DataDirectoryProcesses processes = new DataDirectoryProcesses(data, last, own::areOthers);
         LocalPostgresServer server = new LocalPostgresServer(config.toServerSettings(), account, processes, own);
-        Guard process = new Guard(guardScript, data, lease, clock, boot);
-        StopTimeWatch trials = new StopTimeWatch(guardScript, lease, clock, boot, config.guardStopTimeFloor());
+        List<String> realTime = protection.map(LoadProtection::guardPrefix).orElse(List.of());
+        Guard process = new Guard(guardScript, realTime, data, lease, clock, boot);
+        StopTimeWatch trials =
+                new StopTimeWatch(guardScript, realTime, lease, clock, boot, config.guardStopTimeFloor());
+        Optional<LoadWatch> load = protection.map(applied -> new LoadWatch(applied, last, process));
         return new LocalServer(
                 false,
                 server,
@@ -59,7 +82,9 @@ public final class LocalServers {
                         new StandingFence(data),
                         own::areOthers),
                 Optional.of(trials),
-                Optional.of(new WatchedServer(process::countWorking, server::figures)),
+                load,
+                Optional.of(new WatchedServer(
+                        process::countWorking, server::figures, () -> load.flatMap(LoadWatch::report))),
                 Optional.of(server.settings()),
                 Optional.of(server.upkeep()),
                 Optional.of(server.adopted(() -> adoptionObstacle(config, account))),

@@ -1,5 +1,6 @@
 package io.quorate.agent;
 
+import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeStatus;
@@ -74,13 +75,17 @@ final class StatusExchange implements StatusSink, AutoCloseable {
     @Override
     public void publish(NodeStatus status, boolean atOnce) {
         LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, storage.format());
-        own = Optional.of(status.ofAgent(
+        NodeStatus complete = status.ofAgent(
                 httpUrl,
                 local.takesTls(),
                 local.archive().flatMap(ServerArchive::mark),
                 formats,
                 Stream.concat(problems.get().stream(), reporter.troubles().stream())
-                        .toList()));
+                        .toList());
+        own = Optional.of(local.loadReport()
+                .flatMap(LoadReport::warning)
+                .map(complete::withNote)
+                .orElse(complete));
         publishedAt = System.nanoTime();
         if (atOnce) {
             reporter.reportNow();

@@ -61,6 +61,7 @@ final class WitnessServer implements PostgresServer, ServerProcesses, LeaseGuard
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 () -> {});
     }
 

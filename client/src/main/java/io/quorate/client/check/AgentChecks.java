@@ -7,6 +7,7 @@ import io.quorate.proto.v1.ArchiverFigures;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DiskFigures;
+import io.quorate.proto.v1.ProtectionFigures;
 import io.quorate.proto.v1.RaftFigures;
 import io.quorate.proto.v1.SlotFigures;
 import java.util.ArrayList;
@@ -39,6 +40,21 @@ final class AgentChecks {
             case 1 -> Judgement.warning("one of the two guards does not work");
             default -> Judgement.ok("both guards work");
         };
+    }
+
+    static Judgement protection(CheckNodeReply reply) {
+        if (reply.getWitness()) {
+            return WITNESS;
+        }
+        if (!reply.hasProtection()) {
+            return Judgement.unknown("not reported: PostgreSQL has not run yet, or the agent is of an earlier version");
+        }
+        ProtectionFigures figures = reply.getProtection();
+        String estimate =
+                "fencing " + figures.getProcesses() + " processes can take " + figures.getStopTimeMs() + " ms";
+        return figures.getMethod().isEmpty()
+                ? Judgement.warning("not protected from PostgreSQL's CPU load; " + estimate)
+                : Judgement.ok("protected from PostgreSQL's CPU load (" + figures.getMethod() + "); " + estimate);
     }
 
     /** @param all what every agent that answered says of its log */

@@ -32,7 +32,9 @@ public enum Check {
     /** Free space where the node writes. */
     DISK(Source.AGENT, Unit.PERCENT_FREE, 20, 10),
     /** Distance of the wall clock to those of the other nodes. */
-    CLOCK(Source.AGENT, Unit.MILLISECONDS, 1_000, 60_000);
+    CLOCK(Source.AGENT, Unit.MILLISECONDS, 1_000, 60_000),
+    /** The agent and its guards get CPU time when PostgreSQL is overloaded. */
+    LOAD(Source.AGENT);
 
     /** Where the answer comes from. */
     private enum Source {

@@ -37,8 +37,17 @@ public final class Checkup {
                 .filter(member -> node.map(nameOf(member)::equals).orElse(true))
                 .flatMap(member -> checks.stream()
                         .filter(check -> !check.isOfCluster())
+                        .filter(check -> check != Check.LOAD || checks.size() == 1 || !omitsProtection(member))
                         .map(check -> new Finding(check, Optional.of(nameOf(member)), judge(check, member))));
         return Stream.concat(ofCluster, ofNodes).toList();
+    }
+
+    /** An earlier agent does not report its protection. Its node must not turn a whole check into UNKNOWN during an upgrade. */
+    private boolean omitsProtection(MemberStatus member) {
+        return Optional.ofNullable(answers.get(nameOf(member)))
+                .flatMap(Checkup::replyOf)
+                .filter(reply -> !reply.getWitness() && !reply.hasProtection())
+                .isPresent();
     }
 
     /** @param member of no interest for a check of the cluster */
@@ -56,6 +65,7 @@ public final class Checkup {
             case SLOTS -> told(member, reply -> AgentChecks.slots(reply, limits.of(check)));
             case ARCHIVE -> told(member, reply -> AgentChecks.archive(status, reply, limits.of(check)));
             case DISK -> told(member, reply -> AgentChecks.disk(reply, limits.of(check)));
+            case LOAD -> told(member, AgentChecks::protection);
             case CLOCK ->
                 told(
                         member,

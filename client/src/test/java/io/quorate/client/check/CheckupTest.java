@@ -48,7 +48,7 @@ class CheckupTest {
                 .run(List.of(Check.values()), Optional.empty());
 
         assertThat(findings)
-                .hasSize(5 + 3 * 8)
+                .hasSize(5 + 3 * 9)
                 .allSatisfy(finding -> assertThat(finding.judgement().verdict())
                         .as(finding.toString())
                         .isEqualTo(OK));
@@ -289,6 +289,31 @@ class CheckupTest {
 
         assertThat(judgement.text()).isEqualTo(text);
         assertThat(judgement.verdict()).isEqualTo(verdict);
+    }
+
+    @Test
+    void a_node_without_protection_from_load_is_a_warning() {
+        SortedMap<String, NodeAnswer> answers = NodeAnswers.healthy();
+        CheckNodeReply.Builder unprotected = reply("n3");
+        unprotected.getProtectionBuilder().setMethod("").setProcesses(1000).setStopTimeMs(20_020);
+        answers.put("n3", NodeAnswers.told(unprotected));
+
+        assertThat(judge("load", Statuses.healthy().build(), answers, STANDARD))
+                .isEqualTo(Judgement.warning(
+                        "not protected from PostgreSQL's CPU load; fencing 1000 processes can take 20020 ms"));
+    }
+
+    @Test
+    void an_earlier_agent_has_no_load_check_unless_only_that_check_is_requested() {
+        SortedMap<String, NodeAnswer> answers = NodeAnswers.healthy();
+        answers.put("n3", NodeAnswers.told(reply("n3").clearProtection()));
+        Checkup checkup = new Checkup(Statuses.healthy().build(), answers, STANDARD);
+
+        assertThat(checkup.run(List.of(Check.GUARD, Check.LOAD), Optional.of("n3")))
+                .extracting(Finding::check)
+                .containsExactly(Check.GUARD);
+        assertThat(judge("load", Statuses.healthy().build(), answers, STANDARD).verdict())
+                .isEqualTo(UNKNOWN);
     }
 
     @Test

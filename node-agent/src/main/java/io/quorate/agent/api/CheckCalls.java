@@ -1,13 +1,16 @@
 package io.quorate.agent.api;
 
 import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.postgres.ServerFigures;
+import io.quorate.agent.scheduling.ProtectionMethod;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.ArchiverFigures;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.DiskFigures;
+import io.quorate.proto.v1.ProtectionFigures;
 import io.quorate.proto.v1.RaftFigures;
 import io.quorate.proto.v1.SlotFigures;
 import java.time.Duration;
@@ -29,6 +32,7 @@ public final class CheckCalls {
 
     private final NodeId self;
     private final ClusterLog log;
+    private final Optional<WatchedServer> watched;
     private final Optional<SharedLook<Integer>> guards;
     private final Optional<SharedLook<ServerFigures>> server;
     private final SharedLook<List<DiskFigures>> disks;
@@ -42,6 +46,7 @@ public final class CheckCalls {
     CheckCalls(NodeId self, ClusterLog log, Optional<WatchedServer> watched, Callable<List<DiskFigures>> disks) {
         this.self = self;
         this.log = log;
+        this.watched = watched;
         this.guards = watched.map(each ->
                 new SharedLook<>("check-guards", () -> each.workingGuards().getAsInt()));
         this.server = watched.map(
@@ -56,6 +61,7 @@ public final class CheckCalls {
                 .setNode(self.name())
                 .setWitness(server.isEmpty())
                 .setRaft(raft());
+        watched.flatMap(each -> each.load().get()).map(CheckCalls::toProto).ifPresent(reply::setProtection);
         return CompletableFuture.allOf(
                         found(Optional.of(disks), "disks", reply, reply::addAllDisks),
                         found(guards, "guards", reply, reply::setGuards),
@@ -88,6 +94,14 @@ public final class CheckCalls {
         return cause instanceof TimeoutException
                 ? "no answer within " + LIMIT.toSeconds() + " s"
                 : String.valueOf(cause.getMessage());
+    }
+
+    private static ProtectionFigures toProto(LoadReport report) {
+        return ProtectionFigures.newBuilder()
+                .setMethod(report.method().map(ProtectionMethod::word).orElse(""))
+                .setProcesses(report.processes())
+                .setStopTimeMs(report.stopTime().toMillis())
+                .build();
     }
 
     private RaftFigures raft() {

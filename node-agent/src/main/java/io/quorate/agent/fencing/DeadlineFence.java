@@ -94,12 +94,14 @@ public final class DeadlineFence implements AutoCloseable {
             // Renewed or ended while this thread stood still: the next look has the deadline that counts.
             return;
         }
+        // Writing to the log can block on a busy disk, so the fence comes first.
+        boolean isFenced = fence.getAsBoolean();
         if (failures == 0) {
             LOG.atWarn()
                     .addKeyValue("deadline", deadline.get())
-                    .log("the lease's deadline has passed: ending PostgreSQL");
+                    .log("the lease's deadline has passed: PostgreSQL was sent SIGKILL");
         }
-        if (fence.getAsBoolean()) {
+        if (isFenced) {
             fenced = deadline.get();
             failures = 0;
             LOG.atWarn()

@@ -38,7 +38,18 @@ public final class Guard {
      * @param leaseDirectory of this node alone; created when missing
      */
     public Guard(Path script, Path dataDirectory, Path leaseDirectory, BootClock clock, BootId boot) {
-        GuardProgram program = new GuardProgram(script);
+        this(script, List.of(), dataDirectory, leaseDirectory, clock, boot);
+    }
+
+    /** @param realTimePrefix the command prefix that gives a guard a real-time priority; empty if guards get none */
+    public Guard(
+            Path script,
+            List<String> realTimePrefix,
+            Path dataDirectory,
+            Path leaseDirectory,
+            BootClock clock,
+            BootId boot) {
+        GuardProgram program = new GuardProgram(script, realTimePrefix);
         Path data = dataDirectory.toAbsolutePath().normalize();
         Path lease = leaseDirectory.toAbsolutePath().normalize();
         this.clock = clock;
@@ -63,7 +74,7 @@ public final class Guard {
             // Left by an orderly shutdown: a guard that read it would leave again.
             markNoLease();
         }
-        seats.forEach(GuardSeat::start);
+        seats.stream().filter(Predicate.not(GuardSeat::isAtWork)).forEach(GuardSeat::start);
         awaitFirstRounds();
         return isAlive();
     }
@@ -81,9 +92,32 @@ public final class Guard {
         List<GuardSeat> missing = seats.stream()
                 .filter(Predicate.not(GuardSeat::isAlive))
                 .filter(Predicate.not(GuardSeat::isStarting))
+                .filter(Predicate.not(GuardSeat::isAtWork))
                 .toList();
         missing.forEach(GuardSeat::start);
         return !missing.isEmpty();
+    }
+
+    /**
+     * Replaces one guard that an earlier agent has left and that is outdated, while the other one watches the deadline. Does not wait
+     * for the new guard.
+     */
+    public synchronized void replaceOutdated() {
+        seats.stream()
+                .filter(GuardSeat::isOutdated)
+                .findFirst()
+                .filter(seat -> seats.stream().allMatch(GuardSeat::isAlive) && isOrderAhead())
+                .ifPresent(GuardSeat::start);
+    }
+
+    /** Returns the process IDs of the guards that exist. */
+    List<Long> pids() {
+        return seats.stream().flatMap(seat -> seat.livingGuard().stream()).toList();
+    }
+
+    /** Returns the latest measurement of each guard. */
+    List<Rehearsal> rehearsals() {
+        return seats.stream().flatMap(seat -> seat.lastRehearsal().stream()).toList();
     }
 
     /** One of them works: it exists, is neither a zombie nor stopped, and has made a round lately. Reads a few small files. */

@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The files in a lease directory, by which an agent and its guards speak. Their form is told in guard.sh. */
 final class GuardFiles {
@@ -21,6 +23,7 @@ final class GuardFiles {
     private static final long MILLIS_PER_TICK = 10;
 
     private static final int MOST_DIGITS = 15;
+    private static final int REHEARSAL_FIELDS = 3;
 
     private final Path directory;
     private final BootId boot;
@@ -91,6 +94,21 @@ final class GuardFiles {
                 .filter(line -> line.startsWith(prefix))
                 .flatMap(line -> number(line.substring(prefix.length())))
                 .map(ticks -> Duration.ofMillis(ticks * MILLIS_PER_TICK));
+    }
+
+    /** Returns the last rehearsal of the guard with this pid. A guard of an earlier version reports none. */
+    Optional<Rehearsal> lastRehearsal(String seat, long pid) {
+        List<Long> fields = read("guard." + seat + ".delay")
+                .flatMap(text -> text.lines().findFirst())
+                .stream()
+                .flatMap(line -> Stream.of(line.split(" ", -1)))
+                .flatMap(field -> number(field).stream())
+                .toList();
+        return fields.size() == REHEARSAL_FIELDS && fields.get(0) == pid
+                ? Optional.of(new Rehearsal(
+                        Duration.ofMillis(fields.get(1) * MILLIS_PER_TICK),
+                        Duration.ofMillis(fields.get(2) * MILLIS_PER_TICK)))
+                : Optional.empty();
     }
 
     /** So that a guard of an earlier boot, which by chance had the pid of the next one, is not taken for it. */

@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,19 +17,32 @@ final class GuardProgram {
     private static final int OWN = 3;
 
     private final Path script;
+    private final List<String> realTimePrefix;
 
     /** @param script keeps the name guard.sh, by which a running guard is known */
     GuardProgram(Path script) {
+        this(script, List.of());
+    }
+
+    /** @param realTimePrefix the command prefix that gives a guard a real-time priority; empty if guards get none */
+    GuardProgram(Path script, List<String> realTimePrefix) {
+        this.realTimePrefix = List.copyOf(realTimePrefix);
         if (!script.endsWith(NAME)) {
             throw new IllegalArgumentException("guard script is " + script + ": its name must be " + NAME);
         }
         this.script = script.toAbsolutePath();
     }
 
+    boolean isRealTime() {
+        return !realTimePrefix.isEmpty();
+    }
+
     /** Starts it in a session of its own; the process has the pid of the guard. */
     Process start(Path dataDirectory, Path leaseDirectory, String seat) {
-        ProcessBuilder builder = new ProcessBuilder(
-                "setsid", "sh", script.toString(), dataDirectory.toString(), leaseDirectory.toString(), seat);
+        List<String> command = new ArrayList<>(realTimePrefix);
+        command.addAll(
+                List.of("setsid", "sh", script.toString(), dataDirectory.toString(), leaseDirectory.toString(), seat));
+        ProcessBuilder builder = new ProcessBuilder(command);
         Map<String, String> environment = builder.environment();
         environment.clear();
         environment.put("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");

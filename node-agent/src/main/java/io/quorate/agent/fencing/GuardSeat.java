@@ -1,7 +1,9 @@
 package io.quorate.agent.fencing;
 
 import io.quorate.agent.process.ProcessStatus;
+import io.quorate.agent.process.SchedulingClass;
 import io.quorate.agent.time.BootClock;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +22,9 @@ final class GuardSeat {
 
     /** What a guard that was started is given until its first round. */
     static final Duration LONGEST_START = Duration.ofSeconds(3);
+
+    /** A guard that is runnable is starved or busy. It is replaced only after this silence. */
+    static final Duration LONGEST_STARVATION = Duration.ofSeconds(30);
 
     private static final Logger LOG = LoggerFactory.getLogger(GuardSeat.class);
 
@@ -59,6 +64,42 @@ final class GuardSeat {
                         .isPresent();
     }
 
+    /**
+     * Returns whether the guard is runnable, although its last round may be late. It may be in the middle of a fence, and a replacement
+     * would get no more CPU time and would have to start again.
+     */
+    boolean isAtWork() {
+        return files.guardPid(name)
+                .filter(pid ->
+                        guardStatus(pid).filter(ProcessStatus::isRunnable).isPresent())
+                .flatMap(pid -> files.lastRound(name, pid))
+                .filter(round -> clock.now().minus(round).compareTo(LONGEST_STARVATION) <= 0)
+                .isPresent();
+    }
+
+    /**
+     * Returns whether the guard was left by an earlier agent, and either runs an earlier version of the script or lacks the priority that
+     * guards get now. This agent replaces it at most once.
+     */
+    boolean isOutdated() {
+        return lastStart == null
+                && livingGuard()
+                        .filter(pid -> files.lastRehearsal(name, pid).isEmpty() || lacksPriority(pid))
+                        .isPresent();
+    }
+
+    private boolean lacksPriority(long pid) {
+        try {
+            return program.isRealTime() && !SchedulingClass.of(pid).isRealTime();
+        } catch (IOException exited) {
+            return false;
+        }
+    }
+
+    Optional<Rehearsal> lastRehearsal() {
+        return livingGuard().flatMap(pid -> files.lastRehearsal(name, pid));
+    }
+
     /** The guard here exists, working or not. */
     boolean isThere() {
         return livingGuard().isPresent();
@@ -87,7 +128,7 @@ final class GuardSeat {
     }
 
     /** The process that the seat's file names, if it lives and is this node's guard: the pid may be anybody's by now. */
-    private Optional<Long> livingGuard() {
+    Optional<Long> livingGuard() {
         return files.guardPid(name).filter(pid -> guardStatus(pid).isPresent());
     }
 
@@ -107,7 +148,10 @@ final class GuardSeat {
 
     /** A stopped guard would act late once it is continued; two in one seat do no harm. */
     private void end(long pid) {
-        LOG.atWarn().addKeyValue("seat", name).addKeyValue("pid", pid).log("replacing a guard that stands still");
+        LOG.atWarn()
+                .addKeyValue("seat", name)
+                .addKeyValue("pid", pid)
+                .log("replacing a guard that is stalled or outdated");
         ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
     }
 

@@ -12,8 +12,9 @@ import java.util.stream.Stream;
  * @param floor what is counted with at least, however fast the trials were
  * @param runs what the last trials took, the oldest first; none before the first trial has ended
  * @param failure why the last trial told nothing; empty when it did
+ * @param ofServer the estimate for the server that is running, see {@link ServerStopTime}; the trials use stand-ins
  */
-public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String> failure) {
+public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String> failure, Duration ofServer) {
     /** The last three trials of three runs: a machine that was busy for a moment is not held to it for ever. */
     static final int KEPT_RUNS = 9;
 
@@ -27,6 +28,11 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
         runs = List.copyOf(runs);
     }
 
+    /** Creates the result of trials, without an estimate for a running server. */
+    public GuardStopTime(Duration floor, List<Duration> runs, Optional<String> failure) {
+        this(floor, runs, failure, Duration.ZERO);
+    }
+
     /** Nothing is known yet. */
     public static GuardStopTime untried(Duration floor) {
         return new GuardStopTime(floor, List.of(), Optional.empty());
@@ -35,11 +41,16 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
     GuardStopTime afterTrial(List<Duration> newRuns) {
         List<Duration> all = Stream.concat(runs.stream(), newRuns.stream()).toList();
         List<Duration> kept = all.subList(Math.max(0, all.size() - KEPT_RUNS), all.size());
-        return new GuardStopTime(floor, kept, Optional.empty());
+        return new GuardStopTime(floor, kept, Optional.empty(), ofServer);
     }
 
     GuardStopTime afterFailure(String reason) {
-        return new GuardStopTime(floor, runs, Optional.of(reason));
+        return new GuardStopTime(floor, runs, Optional.of(reason), ofServer);
+    }
+
+    /** Returns the same trials with an estimate for the running server. */
+    public GuardStopTime withServer(Duration estimate) {
+        return new GuardStopTime(floor, runs, failure, estimate);
     }
 
     public boolean isTried() {

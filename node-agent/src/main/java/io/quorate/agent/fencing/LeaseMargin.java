@@ -4,6 +4,7 @@ import io.quorate.agent.observation.LeaseReport;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.LeaseArithmetic;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -15,6 +16,11 @@ import java.util.stream.Stream;
  */
 public final class LeaseMargin {
     private static final int KEPT_ROUND_TRIPS = 100;
+
+    /** Bounds how much longer a failover can take because of {@link #extension}. */
+    private static final Duration LONGEST_EXTENSION = Duration.ofMinutes(1);
+
+    private static final long NANOS_PER_SECOND = 1_000_000_000;
     private static final int MILLION = 1_000_000;
 
     private final Supplier<GuardStopTime> stopTime;
@@ -30,7 +36,7 @@ public final class LeaseMargin {
         @SuppressWarnings(
                 "ReferenceEquality") // none of them changes, and to compare what is in them would cost what is saved
         boolean isOf(ClusterSettings otherSettings, GuardStopTime otherTime, List<Duration> otherTrips) {
-            return roundTrips == otherTrips && stopTime == otherTime && settings.equals(otherSettings);
+            return roundTrips == otherTrips && stopTime.equals(otherTime) && settings.equals(otherSettings);
         }
     }
 
@@ -43,6 +49,33 @@ public final class LeaseMargin {
     public Duration effective(Duration duration, Duration recorded) {
         Duration needed = LeaseArithmetic.leastMargin(duration, stopTime.get().counted());
         return needed.compareTo(recorded) > 0 ? needed : recorded;
+    }
+
+    /**
+     * Returns by how much this node lengthens both its lease and its margin, because fencing its server could take longer than the margin.
+     * The server may then write for as long as usual after a renewal, and the other nodes wait longer before they replace it. The result
+     * is in whole seconds, so that it changes rarely.
+     */
+    public Duration extension(ClusterSettings settings) {
+        Duration usual = settings.leaseDuration();
+        Duration needed = LeaseArithmetic.leastMargin(
+                usual.plus(LONGEST_EXTENSION), stopTime.get().ofServer());
+        Duration missing = needed.minus(effective(usual, settings.leaseMargin()));
+        if (missing.isNegative()
+                || stopTime.get().ofServer().compareTo(stopTime.get().counted()) <= 0) {
+            return Duration.ZERO;
+        }
+        Duration rounded =
+                Duration.ofSeconds(missing.plusNanos(NANOS_PER_SECOND - 1).toSeconds());
+        return rounded.compareTo(LONGEST_EXTENSION) < 0 ? rounded : LONGEST_EXTENSION;
+    }
+
+    /** Returns the margin for a renewal of this duration. It includes the extension as far as the duration does. */
+    public Duration forRenewal(Duration duration, ClusterSettings settings) {
+        Duration surplus = duration.minus(settings.leaseDuration());
+        Duration extension = extension(settings);
+        Duration covered = surplus.compareTo(extension) < 0 ? surplus : extension;
+        return effective(duration, settings.leaseMargin()).plus(covered.isNegative() ? Duration.ZERO : covered);
     }
 
     /** Why this node must not become primary: its guard is too slow for this lease, or nobody knows how slow it is. */
@@ -87,8 +120,8 @@ public final class LeaseMargin {
     private LeaseReport report(ClusterSettings settings, GuardStopTime known, List<Duration> trips) {
         Duration margin = effective(settings.leaseDuration(), settings.leaseMargin());
         return new LeaseReport(
-                margin,
-                known.counted(),
+                margin.plus(extension(settings)),
+                Collections.max(List.of(known.counted(), known.ofServer())),
                 known.floor(),
                 known.worst(),
                 known.runs().size(),

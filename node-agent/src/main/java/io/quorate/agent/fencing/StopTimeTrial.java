@@ -1,6 +1,7 @@
 package io.quorate.agent.fencing;
 
 import io.quorate.agent.process.DataDirectoryProcesses;
+import io.quorate.agent.process.LastServer;
 import io.quorate.agent.time.BootClock;
 import io.quorate.agent.time.BootId;
 import java.io.BufferedReader;
@@ -43,12 +44,14 @@ final class StopTimeTrial {
      */
     private static final String SERVER = """
             cd "$1/data" || exit 1
-            left=%s
-            while [ $left -gt 0 ]; do
-                "$1/postgres" 15 &
-                left=$((left - 1))
-            done
-            wait
+            {
+                left=%s
+                while [ $left -gt 1 ]; do
+                    "$1/postgres" 15 &
+                    left=$((left - 1))
+                done
+                exec "$1/postgres" 15
+            } | read -r nothing
             read -r uptime idle </proc/uptime
             echo "$uptime"
             """.formatted(STAND_INS);
@@ -56,6 +59,7 @@ final class StopTimeTrial {
     private final GuardProgram program;
     private final Path directory;
     private final BootClock clock;
+    private final BootId boot;
     private final GuardFiles files;
 
     /** @param directory of this trial alone; what an earlier one has left there is removed */
@@ -63,6 +67,7 @@ final class StopTimeTrial {
         this.program = program;
         this.directory = directory;
         this.clock = clock;
+        this.boot = boot;
         this.files = new GuardFiles(directory.resolve("lease"), boot);
     }
 
@@ -108,9 +113,12 @@ final class StopTimeTrial {
                 .redirectInput(new File("/dev/null"))
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        DataDirectoryProcesses processes = new DataDirectoryProcesses(data);
+        DataDirectoryProcesses processes =
+                new DataDirectoryProcesses(data, LastServer.in(directory.resolve("lease"), boot), () -> false);
         try (BufferedReader answer = server.inputReader(StandardCharsets.US_ASCII)) {
             awaitReady(server, () -> processes.all().size() == STAND_INS, "what stands in for PostgreSQL");
+            // Records the postmaster, so that the guard takes the same path as with a real server.
+            awaitReady(server, () -> processes.postmaster().isPresent(), "the stand-in for the postmaster");
             long ticks = clock.now().plus(AHEAD).toMillis() / RESOLUTION.toMillis();
             Duration deadline = RESOLUTION.multipliedBy(ticks);
             files.writeOrder(GuardFiles.valueOf(deadline));

@@ -33,10 +33,16 @@ public final class StopTimeWatch implements AutoCloseable {
     }
 
     /** @param leaseDirectory of the node; trials take place in a directory of their own below it */
-    public StopTimeWatch(Path script, Path leaseDirectory, BootClock clock, BootId boot, Duration floor) {
+    public StopTimeWatch(
+            Path script,
+            List<String> realTimePrefix,
+            Path leaseDirectory,
+            BootClock clock,
+            BootId boot,
+            Duration floor) {
         this(
                 new StopTimeTrial(
-                        new GuardProgram(script),
+                        new GuardProgram(script, realTimePrefix),
                         leaseDirectory.toAbsolutePath().normalize().resolve("trial"),
                         clock,
                         boot)::run,

@@ -3,17 +3,20 @@ package io.quorate.agent.hook;
 import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.process.NormalPriority;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -130,13 +133,15 @@ public final class RoleHook implements AutoCloseable {
                 node.name(),
                 String.valueOf(change.now().epoch().number()));
         try {
-            ProgramRun run = new Programs().run(command, Map.of(), timeout);
+            List<String> unprivileged = Stream.concat(NormalPriority.prefix().stream(), command.stream())
+                    .toList();
+            ProgramRun run = new Programs().run(unprivileged, Map.of(), timeout);
             String output = run.output().strip().replaceAll("\\p{Cntrl}+", " ");
             String lastWords = output.substring(Math.max(0, output.length() - LAST_WORDS));
             return run.isSuccess()
                     ? Optional.empty()
                     : Optional.of(new ProgramRun(run.exitCode(), lastWords, run.isTimedOut(), true).summary());
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             return Optional.of("could not be started: " + e.getMessage());
         }
     }

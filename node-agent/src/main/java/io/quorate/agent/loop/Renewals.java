@@ -20,6 +20,8 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -57,6 +59,9 @@ final class Renewals {
     private long boundResume;
     /** Since the agent is about to be restarted. */
     private Optional<CompletableFuture<Void>> leaving = Optional.empty();
+
+    /** The number of the first renewal that was sent for the restart; 0 before. */
+    private long leavingSince;
 
     /** The last renewal that may have made the lease shorter. */
     private Optional<Shortening> shortening = Optional.empty();
@@ -141,6 +146,7 @@ final class Renewals {
             return;
         }
         leaving = Optional.of(kept);
+        leavingSince = lastSent + 1;
         sinceSent.stop();
     }
 
@@ -165,7 +171,8 @@ final class Renewals {
         ClusterSettings settings = state.settings();
         if (mayChooseDuration(state)) {
             Duration usual = settings.leaseDuration();
-            sendFor(leaving.isPresent() && AWAY.compareTo(usual) > 0 ? AWAY : usual, lease, settings, position);
+            Duration base = leaving.isPresent() && AWAY.compareTo(usual) > 0 ? AWAY : usual;
+            sendFor(base.plus(margin.extension(settings)), lease, settings, position);
         } else {
             send(lease, settings, position);
         }
@@ -200,7 +207,7 @@ final class Renewals {
         if (now.isEmpty() || now.equals(shortening)) {
             sentAt = clock.beginRenewal();
         } else {
-            Duration kept = margin.effective(duration, settings.leaseMargin());
+            Duration kept = margin.forRenewal(duration, settings);
             sentAt = clock.beginBoundRenewal(duration, kept);
             if (!isBoundBy(sentAt.deadline(duration, kept))) {
                 LOG.atWarn().addKeyValue("epoch", lease.epoch()).log("the guard could not be told; the renewal waits");
@@ -242,7 +249,7 @@ final class Renewals {
         boolean isFirst = clock.deadline().isEmpty() && resumeNumber != boundResume;
         SentAt sentAt = begin(lease);
         if (isFirst) {
-            Duration kept = margin.effective(lease.duration(), settings.leaseMargin());
+            Duration kept = margin.forRenewal(lease.duration(), settings);
             if (!guard.arm(sentAt.deadline(lease.duration(), kept))) {
                 LOG.atWarn().addKeyValue("epoch", lease.epoch()).log("the guard could not be armed; the resume waits");
                 notSent();
@@ -270,6 +277,7 @@ final class Renewals {
             ClusterCommand command, SentAt sentAt, Duration duration, Epoch epoch, ClusterSettings settings) {
         long number = ++lastSent;
         long sentNanos = nanoTime.getAsLong();
+        Duration marginWhenSent = margin.forRenewal(duration, settings);
         sinceSent.restart();
         wake.answer(proposals.propose(command, settings.leaseDuration()), outcome -> {
             if (outcome instanceof ProposalOutcome.Applied applied) {
@@ -278,7 +286,8 @@ final class Renewals {
             }
             answered(number, outcome, epoch);
             if (outcome.isApplied()) {
-                extend(sentAt, duration, epoch, settings);
+                Duration kept = Collections.max(List.of(marginWhenSent, margin.forRenewal(duration, settings)));
+                extend(number, sentAt, duration, kept, epoch);
             }
         });
     }
@@ -309,18 +318,17 @@ final class Renewals {
      * The guard first: should it fail, it fires at the former deadline, and so does the clock. Answers may overtake each other, and an earlier
      * deadline takes nothing from a later one.
      */
-    private void extend(SentAt sentAt, Duration duration, Epoch epoch, ClusterSettings settings) {
+    private void extend(long number, SentAt sentAt, Duration duration, Duration kept, Epoch epoch) {
         if (!clock.isOf(sentAt)) {
             return;
         }
-        Duration kept = margin.effective(duration, settings.leaseMargin());
         Duration until = sentAt.deadline(duration, kept);
         if (clock.deadline().filter(known -> known.compareTo(until) > 0).isPresent()) {
             return;
         }
         if (guard.arm(until)) {
             clock.applied(sentAt, duration, kept);
-            if (duration.compareTo(AWAY) >= 0) {
+            if (number >= leavingSince && duration.compareTo(AWAY) >= 0) {
                 leaving.ifPresent(answer -> answer.complete(null));
             }
         } else {

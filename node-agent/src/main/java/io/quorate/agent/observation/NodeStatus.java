@@ -119,6 +119,11 @@ public record NodeStatus(
         return with(sequence, timeline, url, isTlsTaken, wholeArchive, logFormats, all);
     }
 
+    /** Returns the same status with one more note. */
+    public NodeStatus withNote(String note) {
+        return with(sequence, timeline, httpUrl, takesTls, archived, formats, remarks.andNote(note));
+    }
+
     /** The same, with a timeline that was known before where none is. */
     public NodeStatus orTimeline(Optional<Timeline> before) {
         return with(sequence, timeline.or(() -> before), httpUrl, takesTls, archived, formats, remarks);

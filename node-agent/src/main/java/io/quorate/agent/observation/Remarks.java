@@ -19,6 +19,9 @@ public record Remarks(
     /** Marks a note that reports the progress of a long operation, as in "checkpoint in progress for 12 s: 180 MB written". */
     public static final String IN_PROGRESS = " in progress for ";
 
+    /** Begins the note of a node that is not protected from load. */
+    public static final String UNPROTECTED = "the agent is not protected from PostgreSQL's CPU load";
+
     public Remarks {
         problems = List.copyOf(problems);
         notes = List.copyOf(notes);
@@ -37,6 +40,12 @@ public record Remarks(
     public Remarks and(String problem) {
         return new Remarks(
                 cause, Stream.concat(problems.stream(), Stream.of(problem)).toList(), notes, restartWaits, backups);
+    }
+
+    /** Returns the same remarks with one more note. */
+    public Remarks andNote(String note) {
+        return new Remarks(
+                cause, problems, Stream.concat(notes.stream(), Stream.of(note)).toList(), restartWaits, backups);
     }
 
     /** All in one list, as agents tell it that know nothing else. */

@@ -22,6 +22,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the processes in {@code /proc}: every PostgreSQL process works in its data directory and keeps the program's name, also when
@@ -34,11 +36,10 @@ import org.jspecify.annotations.Nullable;
  * Only such servers count while the directory holds what is not the cluster's.
  */
 public final class DataDirectoryProcesses implements ServerProcesses {
-    /** Until PostgreSQL 15 the distribution carries a link of the second name, which a person may have started. */
-    private static final Set<String> PROGRAMS = Set.of("postgres", "postmaster");
-
+    private static final Logger LOG = LoggerFactory.getLogger(DataDirectoryProcesses.class);
     private static final Path PROC = Path.of("/proc");
     private static final long RESCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final Path dataDirectory;
     private final LastServer last;
@@ -116,12 +117,15 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         long start = System.nanoTime();
         boolean isInterrupted = false;
         try {
-            while (!isNoneLeftAfterSignals()) {
+            killKnownServer();
+            for (long scanStart = start; !isNoneLeftAfterSignals(); scanStart = System.nanoTime()) {
                 if (System.nanoTime() - start >= deadline.toNanos()) {
                     return living().isEmpty();
                 }
                 isInterrupted |= Thread.interrupted();
-                LockSupport.parkNanos(RESCAN_NANOS);
+                // Killed processes need CPU time to exit, and an agent with a real-time priority must leave them some.
+                LockSupport.parkNanos(
+                        Math.min(LONGEST_PAUSE_NANOS, Math.max(RESCAN_NANOS, System.nanoTime() - scanStart)));
             }
             return true;
         } finally {
@@ -129,6 +133,30 @@ public final class DataDirectoryProcesses implements ServerProcesses {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    /**
+     * Signals the known server without a scan and without touching the data directory, whose disk may hang. The postmaster comes last:
+     * until it exits, a guard can still find the remaining sessions as its children, should this agent stall.
+     */
+    private void killKnownServer() {
+        try {
+            lastPostmaster().ifPresent(postmaster -> {
+                ProcessStatus.childrenOf(postmaster.pid()).forEach(child -> killChild(child, postmaster.pid()));
+                postmaster.handle().destroyForcibly();
+            });
+        } catch (UncheckedIOException notKnown) {
+            LOG.atDebug().setCause(notKnown).log("could not list the postmaster's children; scanning for them instead");
+        }
+    }
+
+    /** The handle is taken before the parent is checked, so that a reused process ID is never signalled. */
+    private static void killChild(long pid, long postmaster) {
+        ProcessHandle.of(pid)
+                .filter(handle -> ProcessStatus.of(pid)
+                        .filter(status -> status.parent() == postmaster)
+                        .isPresent())
+                .ifPresent(ProcessHandle::destroyForcibly);
     }
 
     private boolean isNoneLeftAfterSignals() {
@@ -214,7 +242,7 @@ public final class DataDirectoryProcesses implements ServerProcesses {
     /** If it is PostgreSQL's, and of a user whose processes may be looked at. */
     private static Optional<Living> livingAt(long pid) {
         ProcessStatus status = ProcessStatus.of(pid).orElse(null);
-        if (status == null || status.isDead() || !PROGRAMS.contains(status.program())) {
+        if (status == null || status.isDead() || !status.isPostgres()) {
             return Optional.empty();
         }
         // Taken before the check of the directory: the handle knows the start time and signals no later owner of a

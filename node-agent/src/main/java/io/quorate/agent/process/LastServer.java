@@ -75,6 +75,11 @@ public final class LastServer {
         return last.filter(Seen::isRunning).isPresent();
     }
 
+    /** Returns the process ID of the last postmaster if it is still running. This reads one file. */
+    public Optional<Long> runningPostmaster() {
+        return last.filter(Seen::isRunning).map(Seen::pid);
+    }
+
     Optional<Seen> get() {
         return gone.equals(last) ? Optional.empty() : last;
     }

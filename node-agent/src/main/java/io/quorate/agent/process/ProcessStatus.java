@@ -6,8 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -28,6 +30,11 @@ public record ProcessStatus(String program, char state, long parent, long starte
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final int LOOKS_AT_ARGUMENTS = 10;
     private static final int LOOKS_AT_FILE = 2;
+
+    /** Up to PostgreSQL 15 the distribution also has a link with the second name. */
+    private static final Set<String> POSTGRES_PROGRAMS = Set.of("postgres", "postmaster");
+
+    private static final String ALLOWED_PROCESSORS = "Cpus_allowed:";
 
     /**
      * Empty when there is no such process (any more).
@@ -61,6 +68,39 @@ public record ProcessStatus(String program, char state, long parent, long starte
             arguments = argumentsOf(pid);
         }
         return arguments;
+    }
+
+    /**
+     * Returns the children of a single-threaded process without scanning {@code /proc}. The list is empty if the process has exited, or
+     * if the kernel was built without {@code CONFIG_PROC_CHILDREN}.
+     *
+     * @throws UncheckedIOException when it is not known
+     */
+    public static List<Long> childrenOf(long pid) {
+        return Arrays.stream(readText(pid, "task/" + pid + "/children").split(" "))
+                .filter(word -> !word.isBlank())
+                .map(Long::valueOf)
+                .toList();
+    }
+
+    /**
+     * Returns how many processors the process may use, and 1 if it has exited.
+     *
+     * @throws UncheckedIOException when it is not known
+     */
+    public static int processorsOf(long pid) {
+        int allowed = readText(pid, "status")
+                .lines()
+                .filter(line -> line.startsWith(ALLOWED_PROCESSORS))
+                .flatMapToInt(
+                        line -> line.substring(ALLOWED_PROCESSORS.length()).chars())
+                .map(digit -> Integer.bitCount(Math.max(0, Character.digit(digit, 16))))
+                .sum();
+        return Math.max(1, allowed);
+    }
+
+    private static String readText(long pid, String name) {
+        return new String(read(pid, name).orElse(new byte[0]), StandardCharsets.ISO_8859_1);
     }
 
     /**
@@ -105,6 +145,16 @@ public record ProcessStatus(String program, char state, long parent, long starte
     /** The name stands in parentheses and may hold any character, parentheses and blanks included: the last one closes it. */
     private static int endOfName(String stat) {
         return stat.lastIndexOf(')');
+    }
+
+    /** Returns whether the process runs the PostgreSQL server program. */
+    public boolean isPostgres() {
+        return POSTGRES_PROGRAMS.contains(program);
+    }
+
+    /** Returns whether the process is running or waiting for a processor. */
+    public boolean isRunnable() {
+        return state == 'R';
     }
 
     /** It has ended and waits for its parent to take note, which in a small container may take for ever. */

@@ -32,8 +32,8 @@ public interface ServerProcesses {
     List<Long> all();
 
     /**
-     * SIGKILL to the postmaster, so that it starts no more, and at once to all others; again until none is left. Killing a
-     * postmaster alone would not end the writes of its running sessions. An interrupt does not shorten it, and stays set.
+     * Sends SIGKILL to the known postmaster and its children first, then scans for other processes of the server until none is left.
+     * Killing the postmaster alone would not end the writes of its sessions. An interrupt does not shorten the call, and stays set.
      *
      * @param deadline how long to go on; signals are sent at least once, also with zero
      * @return true when none is left; false when the deadline passed first

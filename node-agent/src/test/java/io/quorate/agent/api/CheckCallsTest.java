@@ -4,8 +4,10 @@ import static io.quorate.agent.decision.operator.TestCluster.A;
 import static io.quorate.agent.decision.operator.TestCluster.B;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.peer.ScriptedLog;
 import io.quorate.agent.postgres.ServerFigures;
+import io.quorate.agent.scheduling.ProtectionMethod;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.CheckNodeRequest;
 import io.quorate.proto.v1.DiskFigures;
@@ -47,11 +49,16 @@ final class CheckCallsTest {
 
     @Test
     void everything_that_was_found_is_told() {
-        CheckNodeReply reply = answer(calls(new WatchedServer(() -> 2, limit -> FIGURES), () -> List.of(DISK)));
+        LoadReport load = new LoadReport(Optional.of(ProtectionMethod.CGROUP), 1000, Duration.ofMillis(20));
+        CheckNodeReply reply = answer(
+                calls(new WatchedServer(() -> 2, limit -> FIGURES, () -> Optional.of(load)), () -> List.of(DISK)));
 
         assertThat(reply.getNode()).isEqualTo("node-a");
         assertThat(reply.getRaft().getLeader()).isEqualTo("node-b");
         assertThat(reply.getGuards()).isEqualTo(2);
+        assertThat(reply.getProtection().getMethod()).isEqualTo("cgroup");
+        assertThat(reply.getProtection().getProcesses()).isEqualTo(1000);
+        assertThat(reply.getProtection().getStopTimeMs()).isEqualTo(20);
         assertThat(reply.getDisksList()).containsExactly(DISK);
         assertThat(reply.getServer().getSlots(0).getRetainedBytes()).isEqualTo(77);
         assertThat(reply.getServer().getSlots(1).hasRetainedBytes()).isFalse();
@@ -74,7 +81,8 @@ final class CheckCallsTest {
                         },
                         limit -> {
                             throw new IOException("PostgreSQL does not answer: down");
-                        }),
+                        },
+                        Optional::empty),
                 () -> List.of(DISK)));
 
         assertThat(reply.hasGuards()).isFalse();
@@ -89,7 +97,7 @@ final class CheckCallsTest {
     void a_disk_that_hangs_holds_up_one_thread_and_nobody_who_asks() throws InterruptedException {
         CountDownLatch thaw = new CountDownLatch(1);
         AtomicInteger looks = new AtomicInteger();
-        CheckCalls calls = calls(new WatchedServer(() -> 2, limit -> FIGURES), () -> {
+        CheckCalls calls = calls(new WatchedServer(() -> 2, limit -> FIGURES, Optional::empty), () -> {
             looks.incrementAndGet();
             thaw.await();
             return List.of(DISK);

@@ -27,6 +27,29 @@ class LeaseMarginTest {
     }
 
     @Test
+    void the_lease_is_extended_only_when_the_server_needs_more_than_the_margin() {
+        assertThat(extensionFor(Duration.ofMillis(800))).isZero();
+        assertThat(extensionFor(Duration.ofMillis(1000))).isEqualTo(Duration.ofSeconds(1));
+        assertThat(extensionFor(Duration.ofMillis(20_500))).isEqualTo(Duration.ofSeconds(20));
+        assertThat(extensionFor(Duration.ofHours(1))).isEqualTo(Duration.ofMinutes(1));
+    }
+
+    @Test
+    void the_margin_grows_only_as_far_as_the_lease_was_extended() {
+        Duration extension = extensionFor(Duration.ofMillis(20_500));
+
+        assertThat(margin.forRenewal(LEASE, SETTINGS)).isEqualTo(RECORDED);
+        assertThat(margin.forRenewal(LEASE.plusSeconds(5), SETTINGS)).isEqualTo(RECORDED.plusSeconds(5));
+        assertThat(margin.forRenewal(LEASE.plusSeconds(50), SETTINGS)).isEqualTo(RECORDED.plus(extension));
+        assertThat(margin.report(SETTINGS).margin()).isEqualTo(RECORDED.plus(extension));
+    }
+
+    private Duration extensionFor(Duration ofServer) {
+        stopTime = stopTime.withServer(ofServer);
+        return margin.extension(SETTINGS);
+    }
+
+    @Test
     void a_slow_guard_costs_the_holder_more_of_its_lease() {
         tried(Duration.ofMillis(495));
 

@@ -9,6 +9,8 @@ import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.RenewalView;
 import io.quorate.agent.time.FakeBootClock;
+import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.ClusterCommand.RenewLeaseFor;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ProposalOutcome;
@@ -40,8 +42,10 @@ class RenewalsTest {
     private final LeaseMargin margin = new LeaseMargin(() -> stopTime);
     private final RecordingGuard guard = new RecordingGuard();
     private final List<CompletableFuture<ProposalOutcome>> sent = new ArrayList<>();
+    private final List<ClusterCommand> commands = new ArrayList<>();
     private final Renewals renewals = new Renewals(
             (command, deadline) -> {
+                commands.add(command);
                 CompletableFuture<ProposalOutcome> pending = new CompletableFuture<>();
                 sent.add(pending);
                 return pending;
@@ -298,6 +302,38 @@ class RenewalsTest {
         assertThat(clock.isSafe()).isTrue();
         boot.advance(Duration.ofMillis(200));
         assertThat(renewals.view(SETTINGS)).isEqualTo(RenewalView.DUE);
+    }
+
+    @Test
+    void a_server_that_is_slow_to_fence_gets_a_longer_lease_and_no_later_deadline() {
+        stopTime = stopTime.withServer(Duration.ofSeconds(10));
+        Duration deadline = boot.now().plus(USABLE);
+
+        renewals.send(held(SETTINGS.leaseDuration()), Optional.empty());
+        stopTime = stopTime.withServer(Duration.ZERO);
+        sent.get(0).complete(new ProposalOutcome.Applied(12));
+
+        assertThat(((RenewLeaseFor) commands.get(0)).duration()).isEqualTo(Duration.ofSeconds(16));
+        assertThat(guard.armed).containsExactly(deadline);
+        assertThat(clock.deadline()).contains(deadline);
+    }
+
+    @Test
+    void an_extended_renewal_that_was_sent_before_a_restart_does_not_count_as_the_last_one() {
+        stopTime = stopTime.withServer(Duration.ofSeconds(40));
+        holdUsualLease();
+        ClusterState state = held(SETTINGS.leaseDuration());
+        CompletableFuture<Void> kept = new CompletableFuture<>();
+        renewals.send(state, Optional.empty());
+
+        renewals.leave(state, true, kept);
+        sent.get(1).complete(new ProposalOutcome.Applied(13));
+        assertThat(kept).isNotDone();
+
+        renewals.send(state, Optional.empty());
+        sent.get(2).complete(new ProposalOutcome.Applied(14));
+        assertThat(kept).isDone();
+        assertThat(((RenewLeaseFor) commands.get(2)).duration()).isEqualTo(Duration.ofSeconds(70));
     }
 
     private void holdUsualLease() {

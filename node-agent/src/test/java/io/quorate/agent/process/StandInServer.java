@@ -50,6 +50,22 @@ public final class StandInServer implements AutoCloseable {
         return pid;
     }
 
+    /**
+     * Starts a postmaster whose children work outside the data directory. A scan of {@code /proc} does not find them, so they are killed
+     * only by a fence that signals the postmaster's children.
+     */
+    public long startPostmasterWithChildren(int count) {
+        String script =
+                "i=0; while [ $i -lt $1 ]; do (cd / && exec \"$0\" 3600) & i=$((i + 1)); done; exec \"$0\" 3600";
+        List<String> command = List.of("/bin/sh", "-c", script, program.toString(), Integer.toString(count));
+        long pid = awaitNamed("postgres", start(command, dataDirectory));
+        for (long child : ProcessStatus.childrenOf(pid)) {
+            ProcessHandle.of(awaitNamed("postgres", child)).ifPresent(started::add);
+        }
+        recordPostmaster(pid);
+        return pid;
+    }
+
     /** A process of the server whose parent is none of them, such as a backend that outlived its postmaster. */
     public long startProcess() {
         return awaitNamed("postgres", start(List.of(program.toString(), "3600"), dataDirectory));

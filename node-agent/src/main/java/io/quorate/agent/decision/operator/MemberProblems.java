@@ -215,7 +215,11 @@ final class MemberProblems {
                 || view.state().history().stream().anyMatch(promotion -> promotion.lostBytes() > 0);
         return status.remarks().notes().stream()
                 .map(text -> Finding.of(member.id(), text, "")
-                        .withHarm(mayMatter && !text.contains(Remarks.IN_PROGRESS) ? Harm.NODE : Harm.NOTE));
+                        .withHarm(mayMatter && !isHarmless(text) ? Harm.NODE : Harm.NOTE));
+    }
+
+    private static boolean isHarmless(String note) {
+        return note.contains(Remarks.IN_PROGRESS) || note.startsWith(Remarks.UNPROTECTED);
     }
 
     private static Stream<Finding> when(boolean isSo, Member member, String what, String remedy) {

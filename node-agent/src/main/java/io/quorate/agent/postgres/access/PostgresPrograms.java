@@ -113,7 +113,7 @@ public final class PostgresPrograms {
     /** The same for a program that writes into the directory that it is started in. */
     public ProgramRun runIn(Path directory, String tool, List<String> arguments, Deadline deadline)
             throws OperationFailed, InterruptedException {
-        List<String> command = new ArrayList<>(account.commandPrefix());
+        List<String> command = new ArrayList<>(account.workloadCommand());
         command.addAll(List.of("/bin/sh", "-c", "cd \"$0\" && exec \"$@\"", directory.toString(), binary(tool)));
         command.addAll(arguments);
         try {
@@ -223,7 +223,7 @@ public final class PostgresPrograms {
     /** One that is not PostgreSQL's, and works for it. The next agent ends it when this one is lost. */
     public ProgramRun other(List<String> command, Deadline deadline, Consumer<String> reader)
             throws OperationFailed, InterruptedException {
-        List<String> all = new ArrayList<>(account.commandPrefix());
+        List<String> all = new ArrayList<>(account.workloadCommand());
         all.addAll(command);
         try {
             return programs.run(all, leftOvers.mark(), deadline::limit, reader);
@@ -237,7 +237,7 @@ public final class PostgresPrograms {
      * it.
      */
     public ProgramRun archive(String command, Deadline deadline) throws OperationFailed, InterruptedException {
-        List<String> shell = new ArrayList<>(account.commandPrefix());
+        List<String> shell = new ArrayList<>(account.workloadCommand());
         shell.addAll(List.of("/bin/sh", "-c", command));
         try {
             return programs.run(shell, Map.of("PGDATA", files.data().toString()), deadline::limit, line -> {});
@@ -281,7 +281,7 @@ public final class PostgresPrograms {
     }
 
     private List<String> detached() {
-        List<String> command = new ArrayList<>(account.commandPrefix());
+        List<String> command = new ArrayList<>(account.workloadCommand());
         if (Files.isExecutable(Path.of("/usr/bin/setsid"))) {
             command.add("/usr/bin/setsid");
         }
@@ -289,10 +289,21 @@ public final class PostgresPrograms {
     }
 
     private List<String> command(String tool, List<String> arguments) {
-        List<String> command = new ArrayList<>(account.commandPrefix());
+        List<String> command =
+                new ArrayList<>(isBrief(tool, arguments) ? account.commandPrefix() : account.workloadCommand());
         command.add(binary(tool));
         command.addAll(arguments);
         return command;
+    }
+
+    /** These commands only read a file or send a signal. They share the agent's protection, so that they also answer under load. */
+    private static boolean isBrief(String tool, List<String> arguments) {
+        return switch (tool) {
+            case "pg_controldata" -> true;
+            case "pg_ctl" -> !arguments.contains("start") && !arguments.contains("restart");
+            case "postgres" -> arguments.contains("-C") || arguments.contains("--version");
+            default -> false;
+        };
     }
 
     private String binary(String tool) {

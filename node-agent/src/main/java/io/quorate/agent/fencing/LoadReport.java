@@ -1,0 +1,26 @@
+package io.quorate.agent.fencing;
+
+import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.scheduling.ProtectionMethod;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Describes how the load of the running server can affect fencing.
+ *
+ * @param method how the agent is protected; empty if the agent is not protected, or if none of its guards is
+ * @param processes how many processes the server has
+ * @param stopTime see {@link ServerStopTime}
+ */
+public record LoadReport(Optional<ProtectionMethod> method, int processes, Duration stopTime) {
+
+    /** Returns the note for {@code clusterctl status}, if the node is not protected. */
+    public Optional<String> warning() {
+        long seconds = stopTime.plusMillis(999).toSeconds();
+        return method.isPresent()
+                ? Optional.empty()
+                : Optional.of(
+                        Remarks.UNPROTECTED + ": an overloaded server can lose its lease, and fencing it can take "
+                                + seconds + " s (see overload.md in the manual)");
+    }
+}

@@ -1,0 +1,136 @@
+package io.quorate.agent.fencing;
+
+import io.quorate.agent.process.LastServer;
+import io.quorate.agent.process.ProcessStatus;
+import io.quorate.agent.scheduling.LoadProtection;
+import io.quorate.agent.scheduling.Protection;
+import io.quorate.agent.scheduling.ProtectionMethod;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks once a second, on the thread {@code load-watch}, how the agent and the guards are protected from the running server and how long
+ * fencing that server would take. {@link #report} never waits.
+ */
+public final class LoadWatch implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LoadWatch.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    private final LoadProtection protection;
+    private final LastServer server;
+    private final Guard guard;
+    private final Thread thread = new Thread(this::watch, "load-watch");
+    private final ServerStopTime stopTime = new ServerStopTime();
+    private volatile Optional<LoadReport> report = Optional.empty();
+
+    private long adoptedPostmaster;
+    private Duration lastMeasuredAt = Duration.ZERO;
+    private String lastLogged = "";
+
+    public LoadWatch(LoadProtection protection, LastServer server, Guard guard) {
+        this.protection = protection;
+        this.server = server;
+        this.guard = guard;
+        thread.setDaemon(true);
+    }
+
+    /** Checks once before it returns, so that the first renewal of a restarted agent already allows for a large server. */
+    public void start() throws InterruptedException {
+        check();
+        thread.start();
+    }
+
+    /** Returns the latest result, or nothing if no server has run since the agent started. */
+    public Optional<LoadReport> report() {
+        return report;
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+
+    private void watch() {
+        try {
+            while (true) {
+                Thread.sleep(INTERVAL.toMillis());
+                check();
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** The previous result stays in force if this check fails, and while sessions may outlive their postmaster. */
+    private void check() throws InterruptedException {
+        try {
+            guard.replaceOutdated();
+            Optional<Long> postmaster = server.runningPostmaster();
+            if (postmaster.isPresent()) {
+                check(postmaster.get());
+            }
+        } catch (IOException exited) {
+            LOG.atDebug().setCause(exited).log("a process exited while its scheduling priority was read");
+        } catch (UncheckedIOException failed) {
+            log("could not check the protection from PostgreSQL's load: " + failed.getMessage());
+        }
+    }
+
+    private void check(long postmaster) throws IOException, InterruptedException {
+        if (postmaster != adoptedPostmaster) {
+            protection.adopt(postmaster);
+            stopTime.reset();
+            adoptedPostmaster = postmaster;
+        }
+        LoadReport next = assess(postmaster);
+        if (next.method().isEmpty() && report.flatMap(LoadReport::method).isPresent()) {
+            // The protection was lost, for example because an operator moved processes. The next check tries once to
+            // restore it.
+            adoptedPostmaster = 0;
+        }
+        report = Optional.of(next);
+        log(next.method()
+                .map(method -> "the agent is protected from PostgreSQL's load by the method " + method.word())
+                .orElse("the agent is not protected from PostgreSQL's load"));
+    }
+
+    private LoadReport assess(long postmaster) throws IOException {
+        Protection agent = protection.assess(ProcessHandle.current().pid(), postmaster);
+        List<Protection> guards = new ArrayList<>();
+        for (long pid : guard.pids()) {
+            guards.add(protection.assess(pid, postmaster));
+        }
+        // One guard is enough to fence. Guards that have yet to start inherit the agent's protection.
+        Protection best = guards.stream()
+                .min(Comparator.comparingDouble(Protection::sessionWeight))
+                .orElse(agent);
+        guard.rehearsals().stream()
+                .sorted(Comparator.comparing(Rehearsal::at))
+                .filter(rehearsal -> rehearsal.at().compareTo(lastMeasuredAt) > 0)
+                .forEachOrdered(this::record);
+        int processes = ProcessStatus.childrenOf(postmaster).size() + 1;
+        int processors = Math.min(Runtime.getRuntime().availableProcessors(), ProcessStatus.processorsOf(postmaster));
+        Optional<ProtectionMethod> method =
+                agent.method().filter(own -> best.method().isPresent());
+        return new LoadReport(method, processes, stopTime.estimate(processes, processors, best.sessionWeight()));
+    }
+
+    private void record(Rehearsal rehearsal) {
+        lastMeasuredAt = rehearsal.at();
+        stopTime.measured(rehearsal.delay());
+    }
+
+    private void log(String message) {
+        if (!message.equals(lastLogged)) {
+            lastLogged = message;
+            LOG.atInfo().log(message);
+        }
+    }
+}
