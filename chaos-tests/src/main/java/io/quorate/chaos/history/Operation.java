@@ -16,6 +16,7 @@ public sealed interface Operation
                 Operation.Increment,
                 Operation.Count,
                 Operation.Probe,
+                Operation.LocalCommit,
                 Fault {
     <R> R accept(Handler<R> handler);
 
@@ -170,6 +171,22 @@ public sealed interface Operation
         }
     }
 
+    /**
+     * Inserts a row on one node with {@code synchronous_commit=local}. Its success shows that the node was writable. The row may be lost in a
+     * failover, so this operation does not count as a write whose success promises something.
+     */
+    record LocalCommit(String node) implements Operation {
+        @Override
+        public boolean isWrite() {
+            return false;
+        }
+
+        @Override
+        public <R> R accept(Handler<R> handler) {
+            return handler.localCommit(this);
+        }
+    }
+
     /** One method for each operation. */
     interface Handler<R> {
         R setAdd(SetAdd operation);
@@ -187,6 +204,8 @@ public sealed interface Operation
         R count(Count operation);
 
         R probe(Probe operation);
+
+        R localCommit(LocalCommit operation);
 
         R fault(Fault operation);
     }

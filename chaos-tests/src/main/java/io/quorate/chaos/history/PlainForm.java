@@ -113,6 +113,11 @@ final class PlainForm implements Operation.Handler<PlainForm.Named> {
     }
 
     @Override
+    public Named localCommit(Operation.LocalCommit operation) {
+        return new Named("fencing", "local-commit", operation.node());
+    }
+
+    @Override
     public Named fault(Fault operation) {
         Map<Object, @Nullable Object> value = new LinkedHashMap<>();
         value.put(new Keyword("id"), operation.id());

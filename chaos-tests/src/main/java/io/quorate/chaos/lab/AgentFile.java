@@ -1,6 +1,7 @@
 package io.quorate.chaos.lab;
 
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * The agent's file of one host: what an operator would write, the same on every host but for its name.
@@ -8,6 +9,15 @@ import java.util.function.UnaryOperator;
  * @param address of a host; the harness dials it, too, where it is no name: it knows none of the lab's network
  */
 record AgentFile(Shape shape, String host, UnaryOperator<String> address) {
+    /** Names the file with the shape's PostgreSQL parameters, in the directory of the host. */
+    static final String PARAMETERS = "parameters.conf";
+
+    String parameters() {
+        return shape.parameters().entrySet().stream()
+                .map(parameter -> parameter.getKey() + " = '" + parameter.getValue() + "'\n")
+                .collect(Collectors.joining());
+    }
+
     String text() {
         StringBuilder text = new StringBuilder("cluster: lab\nnode: " + host + "\nstate_directory: " + Host.HOME + host
                 + "/state\nraft_directory: " + Host.RAFT_DISK + "/log\nsecrets_directory: " + Host.HOME
@@ -25,6 +35,9 @@ record AgentFile(Shape shape, String host, UnaryOperator<String> address) {
         if (shape.hasData(host)) {
             text.append("postgres:\n  data: " + Host.DATA_DISK + "/data\n  listen: \"0.0.0.0:" + Lab.POSTGRES_PORT
                     + "\"\n");
+            if (!shape.parameters().isEmpty()) {
+                text.append("  config: " + Host.HOME + host + "/" + PARAMETERS + "\n");
+            }
         } else {
             text.append("kind: witness\n");
         }

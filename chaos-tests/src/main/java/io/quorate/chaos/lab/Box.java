@@ -183,6 +183,13 @@ final class Box implements AutoCloseable {
         setQuota(-1);
     }
 
+    /** @param processors a list in the form {@code 0-3,8} */
+    void useProcessors(String processors) {
+        docker.updateContainerCmd(container.getContainerId())
+                .withCpusetCpus(processors)
+                .exec();
+    }
+
     /** In us of each period (cgroups: CFS bandwidth control). */
     private void setQuota(long quota) {
         docker.updateContainerCmd(container.getContainerId())

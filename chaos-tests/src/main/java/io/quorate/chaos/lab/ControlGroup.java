@@ -12,6 +12,9 @@ import java.util.List;
 final class ControlGroup {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
     private static final String BLOCK_DEVICES = "blkio";
+    private static final String MEMORY = "memory";
+    private static final String WRITE_RATE = "blkio.throttle.write_iops_device";
+    private static final String BANDWIDTH = "blkio.throttle.write_bps_device";
 
     private final List<String> memberships;
 
@@ -33,21 +36,64 @@ final class ControlGroup {
      * @param device {@code major:minor}
      */
     void limitWrites(String device, int perSecond) {
-        set(device, device + " " + perSecond, device + " wiops=" + perSecond);
+        write(file(BLOCK_DEVICES, WRITE_RATE, "io.max"), device + (isFirstVersion() ? " " : " wiops=") + perSecond);
     }
 
     void unlimitWrites(String device) {
-        set(device, device + " 0", device + " wiops=max");
+        write(file(BLOCK_DEVICES, WRITE_RATE, "io.max"), device + (isFirstVersion() ? " 0" : " wiops=max"));
     }
 
-    private void set(String device, String first, String second) {
-        Path file = isFirstVersion()
-                ? directory(BLOCK_DEVICES).resolve("blkio.throttle.write_iops_device")
-                : directory("").resolve("io.max");
+    void limitBandwidth(String device, long bytesPerSecond) {
+        write(file(BLOCK_DEVICES, BANDWIDTH, "io.max"), device + (isFirstVersion() ? " " : " wbps=") + bytesPerSecond);
+    }
+
+    void unlimitBandwidth(String device) {
+        write(file(BLOCK_DEVICES, BANDWIDTH, "io.max"), device + (isFirstVersion() ? " 0" : " wbps=max"));
+    }
+
+    void limitMemory(long bytes) {
+        write(file(MEMORY, "memory.limit_in_bytes", "memory.max"), String.valueOf(bytes));
+    }
+
+    void unlimitMemory() {
+        write(file(MEMORY, "memory.limit_in_bytes", "memory.max"), isFirstVersion() ? "-1" : "max");
+    }
+
+    /** Returns the bytes of anonymous and shared memory, which the kernel cannot reclaim without swap space. */
+    long unreclaimableMemory() {
+        Path statistics = file(MEMORY, "memory.stat", "memory.stat");
+        return isFirstVersion()
+                ? number(statistics, "total_rss ") + number(statistics, "total_shmem ")
+                : number(statistics, "anon ") + number(statistics, "shmem ");
+    }
+
+    long memoryLimitHits() {
+        return number(file(MEMORY, "memory.failcnt", "memory.events"), isFirstVersion() ? "" : "max ");
+    }
+
+    private Path file(String controller, String inFirstVersion, String inSecondVersion) {
+        return isFirstVersion()
+                ? directory(controller).resolve(inFirstVersion)
+                : directory("").resolve(inSecondVersion);
+    }
+
+    private static void write(Path file, String value) {
         try {
-            Files.writeString(file, (isFirstVersion() ? first : second) + "\n");
+            Files.writeString(file, value + "\n");
         } catch (IOException e) {
-            throw new InfrastructureException("writes to device " + device + " cannot be limited by " + file, e);
+            throw new InfrastructureException("cannot write '" + value + "' to " + file, e);
+        }
+    }
+
+    private static long number(Path file, String prefix) {
+        try {
+            return Files.readAllLines(file).stream()
+                    .filter(line -> line.startsWith(prefix))
+                    .map(line -> Long.valueOf(line.substring(prefix.length())))
+                    .findFirst()
+                    .orElseThrow(() -> new InfrastructureException(file + " has no line '" + prefix + "'"));
+        } catch (IOException e) {
+            throw new InfrastructureException("cannot read " + file, e);
         }
     }
 

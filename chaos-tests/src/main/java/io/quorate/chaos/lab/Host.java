@@ -27,6 +27,7 @@ public final class Host {
     private final Box box;
     private final Optional<Disk> dataDisk;
     private final Disk raftDisk;
+    private final HostResources resources;
     private final EnumSet<DiskUse> slowed = EnumSet.noneOf(DiskUse.class);
 
     /** Processes that can be killed or stopped alone. */
@@ -75,6 +76,7 @@ public final class Host {
         this.box = box;
         this.dataDisk = dataDisk;
         this.raftDisk = raftDisk;
+        this.resources = new HostResources(box, dataDisk);
     }
 
     public String name() {
@@ -105,6 +107,15 @@ public final class Host {
 
     public Disk disk(DiskUse use) {
         return use == DiskUse.RAFT ? raftDisk : dataDisk();
+    }
+
+    public HostResources resources() {
+        return resources;
+    }
+
+    /** Returns a view that is valid until the host is killed. */
+    public HostProcesses processes() {
+        return new HostProcesses(box.pid());
     }
 
     /** What the host writes to this disk waits until no more than so many writes happen in a second. */
@@ -288,6 +299,7 @@ public final class Host {
             unpause();
         }
         start();
+        resources.restore();
         dataDisk.ifPresent(Disk::empty);
         raftDisk.empty();
         PacketFilter.clear(this);

@@ -8,6 +8,7 @@ import io.quorate.client.Outcome;
 import io.quorate.proto.v1.ClusterStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,7 +109,9 @@ public final class Lab implements AutoCloseable {
 
     private Host makeHost(String name) {
         Path home = directory.of(name);
-        directory.write(name + "/quorate-agent.yaml", new AgentFile(shape, name, this::nameForOthers).text());
+        AgentFile file = new AgentFile(shape, name, this::nameForOthers);
+        directory.write(name + "/quorate-agent.yaml", file.text());
+        directory.write(name + "/" + AgentFile.PARAMETERS, file.parameters());
         // Nobody starts an agent before the passwords are there.
         directory.write(name + "/agent.hold", "");
         Optional<Disk> dataDisk =
@@ -200,6 +203,20 @@ public final class Lab implements AutoCloseable {
     /** Ends every fault on every host, whoever brought it about. */
     public void mend() {
         hosts.forEach(Host::mend);
+    }
+
+    /** Returns how often the agents have decided to clone the primary since the lab was started, according to their logs. */
+    public long clones() {
+        long count = 0;
+        for (Host host : hosts) {
+            Path log = directory.of(host.name()).resolve("log/agent.log");
+            try (Stream<String> lines = Files.lines(log, StandardCharsets.ISO_8859_1)) {
+                count += lines.filter(line -> line.contains("action=\"CLONE\"")).count();
+            } catch (IOException e) {
+                throw new InfrastructureException("cannot read " + log, e);
+            }
+        }
+        return count;
     }
 
     /** The password of the role {@code app}. */

@@ -18,6 +18,11 @@ record CpuStarved() implements Nemesis {
     }
 
     @Override
+    public boolean suspendsFencing() {
+        return true;
+    }
+
+    @Override
     public Injection inject(Scene scene) {
         Host host = scene.primaryHost();
         long before = host.throttled();

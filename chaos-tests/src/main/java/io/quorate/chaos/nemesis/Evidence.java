@@ -1,10 +1,24 @@
 package io.quorate.chaos.nemesis;
 
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /** What shows that a fault happened. */
 final class Evidence {
+    private static final Duration LONGEST_WAIT = Duration.ofSeconds(20);
+    private static final Duration POLL = Duration.ofMillis(50);
+
     private Evidence() {}
+
+    /** Waits a bounded time for a fault to take effect. If it does not, the fault has no evidence and the run's verdict is UNKNOWN. */
+    static void await(BooleanSupplier hasEffect) {
+        long begin = System.nanoTime();
+        while (!hasEffect.getAsBoolean() && System.nanoTime() - begin < LONGEST_WAIT.toNanos()) {
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
 
     static Optional<String> when(boolean isSeen, String what) {
         return isSeen ? Optional.of(what) : Optional.empty();

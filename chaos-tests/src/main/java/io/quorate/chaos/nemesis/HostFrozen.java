@@ -16,6 +16,11 @@ record HostFrozen(Target target) implements Nemesis {
     }
 
     @Override
+    public boolean suspendsFencing() {
+        return true;
+    }
+
+    @Override
     public Injection inject(Scene scene) {
         Host host = scene.target(target);
         host.pause();

@@ -7,6 +7,7 @@ import io.quorate.chaos.lab.Shape;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /** All kinds of faults, by name. */
 public final class Nemeses {
@@ -35,7 +36,7 @@ public final class Nemeses {
         addNetworks(all);
         addDisks(all);
         addClocks(all);
-        all.add(new CpuStarved());
+        addLoads(all);
         addHands(all);
         addPairs(all);
         return List.copyOf(all);
@@ -62,6 +63,16 @@ public final class Nemeses {
 
     private static void addClocks(List<Nemesis> all) {
         Arrays.stream(ClockSet.Wrong.values()).map(ClockSet::new).forEach(all::add);
+    }
+
+    private static void addLoads(List<Nemesis> all) {
+        all.add(new CpuStarved());
+        all.add(new Overloaded(Optional.empty()));
+        all.add(new Overloaded(Optional.of(new Cut(Cut.Line.PRIMARY_WITH_CLIENT))));
+        all.add(new Overloaded(Optional.of(new PartStopped(Target.PRIMARY, Part.AGENT))));
+        all.add(new DiskThrottled());
+        all.add(new MemoryPressure());
+        all.add(new BackendsCrash());
     }
 
     private static void addHands(List<Nemesis> all) {

@@ -15,6 +15,11 @@ public interface Nemesis {
         return true;
     }
 
+    /** Returns whether the fault keeps both the agent and the guards of its target from running, so that fencing may be late. */
+    default boolean suspendsFencing() {
+        return false;
+    }
+
     /** Brings it about. */
     Injection inject(Scene scene);
 }

@@ -17,6 +17,11 @@ record PartStopped(Target target, Part part) implements Nemesis {
     }
 
     @Override
+    public boolean suspendsFencing() {
+        return part == Part.FENCES;
+    }
+
+    @Override
     public Injection inject(Scene scene) {
         Host host = scene.target(target);
         List<Long> pids = host.signal(part, "STOP");

@@ -1,5 +1,6 @@
 package io.quorate.chaos.nemesis;
 
+import io.quorate.chaos.history.Recorder;
 import io.quorate.chaos.lab.ClientPlace;
 import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Lab;
@@ -11,10 +12,13 @@ import java.util.SplittableRandom;
  * The moment at which a fault strikes.
  *
  * @param primary name of the primary's host
+ * @param epoch the primary's epoch
  * @param coordinator name of the host whose agent leads Raft
  * @param random decides what the fault leaves open
+ * @param recorder provides the history so far and its clock
  */
-public record Scene(Lab lab, String primary, String coordinator, SplittableRandom random) {
+public record Scene(
+        Lab lab, String primary, long epoch, String coordinator, SplittableRandom random, Recorder recorder) {
     Host primaryHost() {
         return lab.host(primary);
     }

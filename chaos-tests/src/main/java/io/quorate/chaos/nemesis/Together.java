@@ -24,6 +24,11 @@ record Together(Nemesis first, Nemesis second, boolean keepsMajority) implements
     }
 
     @Override
+    public boolean suspendsFencing() {
+        return first.suspendsFencing() || second.suspendsFencing();
+    }
+
+    @Override
     public Injection inject(Scene scene) {
         Injection one = first.inject(scene);
         try {

@@ -7,6 +7,7 @@ import io.quorate.chaos.check.CounterChecker;
 import io.quorate.chaos.check.EpochHolderChecker;
 import io.quorate.chaos.check.EpochOrderChecker;
 import io.quorate.chaos.check.EvidenceChecker;
+import io.quorate.chaos.check.FencingChecker;
 import io.quorate.chaos.check.LivenessChecker;
 import io.quorate.chaos.check.ObjectionChecker;
 import io.quorate.chaos.check.RecoveryTimeChecker;
@@ -14,14 +15,19 @@ import io.quorate.chaos.check.SetChecker;
 import io.quorate.chaos.check.SetFullChecker;
 import io.quorate.chaos.check.append.AppendChecker;
 import io.quorate.chaos.history.History;
+import io.quorate.chaos.nemesis.Nemesis;
 import io.quorate.chaos.workload.Workload;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** What every run is judged by. Bounds of time are for busy machines: what was measured is exported, not asserted. */
 public final class Judgement {
     private static final Duration LONGEST_GAP = Duration.ofSeconds(5);
+
+    /** The default of {@code lease.duration}, which the labs use. */
+    private static final Duration LEASE = Duration.ofSeconds(6);
 
     private Judgement() {}
 
@@ -32,6 +38,7 @@ public final class Judgement {
                 new SetFullChecker(),
                 new EpochOrderChecker(),
                 new EpochHolderChecker(),
+                fencing(run.plan()),
                 new AppendChecker(),
                 Workload.bank(),
                 new CounterChecker(),
@@ -41,5 +48,15 @@ public final class Judgement {
                 new EvidenceChecker(),
                 new ObjectionChecker(run.objections()));
         return checkers.stream().map(checker -> checker.check(history)).toList();
+    }
+
+    /** With eager failover the old lease was last renewed before the successor's first commit, so it expires within one duration after that. */
+    static FencingChecker fencing(Plan plan) {
+        Set<String> suspending = plan.strikes().stream()
+                .map(Strike::nemesis)
+                .filter(Nemesis::suspendsFencing)
+                .map(Nemesis::name)
+                .collect(Collectors.toSet());
+        return new FencingChecker(plan.shape().isEager() ? LEASE : Duration.ZERO, suspending);
     }
 }

@@ -19,8 +19,10 @@ import java.util.stream.Stream;
  * @param shape of the lab that it takes
  * @param seed decides what the plan leaves open: targets, moments, operations
  * @param longestOutage for which a fault may keep clients from writing
+ * @param hasSustainedWrites bulk writes run before and during all faults, and no node may be cloned
  */
-public record Plan(String name, Shape shape, long seed, List<Strike> strikes, Duration longestOutage) {
+public record Plan(
+        String name, Shape shape, long seed, List<Strike> strikes, Duration longestOutage, boolean hasSustainedWrites) {
     /** For busy machines: what was measured is exported, not asserted. */
     private static final Duration RECOVERY = Duration.ofSeconds(90);
 
@@ -46,7 +48,12 @@ public record Plan(String name, Shape shape, long seed, List<Strike> strikes, Du
                 .map(fault -> new Strike(Nemeses.named(fault), hold))
                 .toList();
         return new Plan(
-                String.join(", then ", faults) + ", " + hold.toSeconds() + " s", Shape.THREE, seed, strikes, RECOVERY);
+                String.join(", then ", faults) + ", " + hold.toSeconds() + " s",
+                Shape.THREE,
+                seed,
+                strikes,
+                RECOVERY,
+                false);
     }
 
     /** Faults of all kinds, on three hosts. */
@@ -58,7 +65,7 @@ public record Plan(String name, Shape shape, long seed, List<Strike> strikes, Du
             Nemesis nemesis = all.get(random.nextInt(all.size()));
             strikes.add(new Strike(nemesis, Duration.ofMillis(500 + random.nextInt(1000 * LONGEST_SECONDS))));
         }
-        return new Plan("swarm " + seed, Shape.THREE, seed, strikes, RECOVERY);
+        return new Plan("swarm " + seed, Shape.THREE, seed, strikes, RECOVERY, false);
     }
 
     /**
@@ -80,14 +87,19 @@ public record Plan(String name, Shape shape, long seed, List<Strike> strikes, Du
         for (int from = 0; from < strikes.size(); from += ACTS) {
             String name = "the DBA's day " + (days.size() + 1) + (losesHost ? " with lost hosts" : "");
             List<Strike> ofDay = strikes.subList(from, Math.min(from + ACTS, strikes.size()));
-            days.add(new Plan(name, Shape.THREE, seed, ofDay, FAILOVER));
+            days.add(new Plan(name, Shape.THREE, seed, ofDay, FAILOVER, false));
         }
         return days;
     }
 
     /** The same on another lab. */
     public Plan on(String shapeName, Shape other) {
-        return new Plan(shapeName + ": " + name, other, seed, strikes, longestOutage);
+        return new Plan(shapeName + ": " + name, other, seed, strikes, longestOutage, hasSustainedWrites);
+    }
+
+    /** Returns the same faults under sustained writes, on servers with large shared buffers and spread checkpoints. */
+    public Plan underSustainedWrites() {
+        return new Plan("sustained writes: " + name, Shape.WITH_SPREAD_CHECKPOINTS, seed, strikes, longestOutage, true);
     }
 
     /** The name as the name of a directory. */

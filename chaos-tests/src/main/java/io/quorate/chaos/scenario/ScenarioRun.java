@@ -15,6 +15,7 @@ import io.quorate.chaos.nemesis.Scene;
 import io.quorate.chaos.report.HostLane;
 import io.quorate.chaos.workload.Route;
 import io.quorate.chaos.workload.Schema;
+import io.quorate.chaos.workload.SustainedWrites;
 import io.quorate.chaos.workload.Workload;
 import io.quorate.proto.v1.ClusterStatus;
 import java.io.IOException;
@@ -42,6 +43,12 @@ public final class ScenarioRun {
     private static final Duration CALM = Duration.ofSeconds(6);
     /** A fault meets every moment between two renewals of the lease: it waits up to as long before it strikes. */
     private static final Duration RENEWAL = Duration.ofSeconds(1);
+
+    /** Covers the wait for a timed checkpoint and its duration, with the parameters of a plan with sustained writes. */
+    private static final Duration SPREAD_CHECKPOINT = Duration.ofSeconds(60);
+
+    /** The size of four WAL segments. */
+    private static final long LEAST_MEGABYTES = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(ScenarioRun.class);
 
@@ -107,9 +114,10 @@ public final class ScenarioRun {
                     Workload workload = Workload.start(
                             recorder, password, lab.clients(), hosts, before.getPrimary(), random.split())) {
                 pause(FIRST_WRITES);
-                for (int id = 0; id < plan.strikes().size(); id++) {
-                    strike(id, plan.strikes().get(id), recorder);
-                    lanes.lookAtFences();
+                if (plan.hasSustainedWrites()) {
+                    strikeUnderWrites(recorder, lanes, SustainedWrites.start(toPrimary, password));
+                } else {
+                    strikeAll(recorder, lanes, () -> {});
                 }
                 if (watch.await(STANDS, Watch::isWhole).isPresent()) {
                     calm.add(calm(recorder));
@@ -119,6 +127,39 @@ public final class ScenarioRun {
                 List<NodeReport> reports = new Rest(lab).reports();
                 return new Remains(plan, recorder.history(), objections, reports, calm, lanes.end());
             }
+        }
+    }
+
+    private void strikeAll(Recorder recorder, LaneWatch lanes, Runnable beforeEach) {
+        for (int id = 0; id < plan.strikes().size(); id++) {
+            beforeEach.run();
+            strike(id, plan.strikes().get(id), recorder);
+            lanes.lookAtFences();
+        }
+    }
+
+    /** Keeps writing until the last old primary has rejoined, because its rewind depends on WAL that the writes push out. */
+    private void strikeUnderWrites(Recorder recorder, LaneWatch lanes, SustainedWrites writes) {
+        long clones = lab.clones();
+        try (writes) {
+            strikeAll(recorder, lanes, () -> awaitSpreadCheckpoint(writes));
+            if (watch.await(STANDS, Watch::isWhole).isEmpty()) {
+                objections.add("the cluster did not become healthy under sustained writes within " + STANDS);
+            }
+        }
+        LOG.atInfo().addKeyValue("megabytes", writes.megabytes()).log("the sustained writes have ended");
+        if (lab.clones() > clones) {
+            objections.add("a node was cloned, although a rewind should have been enough");
+        }
+    }
+
+    private static void awaitSpreadCheckpoint(SustainedWrites writes) {
+        long before = writes.megabytes();
+        pause(SPREAD_CHECKPOINT);
+        long written = writes.megabytes() - before;
+        if (written < LEAST_MEGABYTES) {
+            throw new InfrastructureException("only " + written + " MB were written in " + SPREAD_CHECKPOINT
+                    + ": the scenario needs " + LEAST_MEGABYTES + " MB for a checkpoint that spans WAL segments");
         }
     }
 
@@ -138,7 +179,8 @@ public final class ScenarioRun {
     private void strike(int id, Strike strike, Recorder recorder) {
         ClusterStatus now = watch.require("a cluster that stands", STANDS, Watch::isWhole);
         pause(Duration.ofMillis(random.nextLong(RENEWAL.toMillis())));
-        Scene scene = new Scene(lab, now.getPrimary(), now.getCoordinator(), random.split());
+        Scene scene = new Scene(
+                lab, now.getPrimary(), now.getLease().getEpoch(), now.getCoordinator(), random.split(), recorder);
         Fault planned = new Fault(
                 id,
                 strike.nemesis().name(),

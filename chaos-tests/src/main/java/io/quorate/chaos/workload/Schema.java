@@ -15,20 +15,24 @@ public final class Schema {
             + "coalesce((SELECT string_agg(t::text, ';' ORDER BY key) FROM list t), '') || '/' ||"
             + "coalesce((SELECT string_agg(t::text, ';' ORDER BY id) FROM account t), '') || '/' ||"
             + "(SELECT value::text FROM counter) || '/' ||"
+            + "(SELECT count(*) FROM local_commit) || '/' ||"
+            + "(SELECT coalesce(sum(hashtext(id || filler)), 0) FROM bulk) || '/' ||"
             + "coalesce((SELECT string_agg(t::text, ';' ORDER BY id) FROM probe t), ''))";
 
     static final int ACCOUNTS = 8;
     static final long BALANCE = 1000;
 
     private static final List<String> STATEMENTS = List.of(
-            "DROP TABLE IF EXISTS set_element, list, account, counter, probe",
+            "DROP TABLE IF EXISTS set_element, list, account, counter, probe, local_commit, bulk",
             "CREATE TABLE set_element (id bigint PRIMARY KEY, epoch bigint NOT NULL, node text NOT NULL)",
             "CREATE TABLE list (key bigint PRIMARY KEY, elements bigint[] NOT NULL)",
             "CREATE TABLE account (id int PRIMARY KEY, balance bigint NOT NULL)",
             "INSERT INTO account SELECT id, " + BALANCE + " FROM generate_series(1, " + ACCOUNTS + ") id",
             "CREATE TABLE counter (value bigint NOT NULL)",
             "INSERT INTO counter VALUES (0)",
-            "CREATE TABLE probe (id bigserial PRIMARY KEY, epoch bigint NOT NULL, node text NOT NULL)");
+            "CREATE TABLE probe (id bigserial PRIMARY KEY, epoch bigint NOT NULL, node text NOT NULL)",
+            "CREATE TABLE local_commit (epoch bigint NOT NULL, node text NOT NULL)",
+            "CREATE TABLE bulk (id bigint PRIMARY KEY, filler text NOT NULL)");
 
     private Schema() {}
 

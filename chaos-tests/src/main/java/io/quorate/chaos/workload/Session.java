@@ -23,6 +23,9 @@ final class Session implements AutoCloseable {
     /** Longer than a failover takes: a client that gives up earlier learns less. */
     private static final int ANSWER_SECONDS = 12;
 
+    /** An overloaded server accepts no new connection, so the client that looks for a late fence keeps its connection for as long as it can. */
+    private static final int LOCAL_COMMIT_MILLISECONDS = 30_000;
+
     /** So that a client soon turns to another host. */
     private static final int CONNECT_SECONDS = 2;
 
@@ -60,6 +63,24 @@ final class Session implements AutoCloseable {
     }
 
     Result execute(Operation operation) {
+        return operation instanceof Operation.LocalCommit ? commitLocally(operation) : runTransaction(operation);
+    }
+
+    private Result commitLocally(Operation operation) {
+        Phase phase = Phase.CONNECTING;
+        try {
+            Connection open = open();
+            open.setNetworkTimeout(Runnable::run, LOCAL_COMMIT_MILLISECONDS);
+            Sql sql = new Sql(open);
+            phase = Phase.COMMIT_SENT;
+            Stamp stamp = sql.commitLocally();
+            return new Result(OutcomeClassifier.ofSuccess(true, sql.warnings()), operation, Optional.of(stamp));
+        } catch (SQLException e) {
+            return failed(operation, phase, e);
+        }
+    }
+
+    private Result runTransaction(Operation operation) {
         Phase phase = Phase.CONNECTING;
         try {
             Connection open = open();
@@ -109,8 +130,8 @@ final class Session implements AutoCloseable {
         if (route.host().isEmpty() || !isRefusal || !isRolledBack()) {
             close();
         }
-        return new Result(
-                OutcomeClassifier.ofError(operation.isWrite(), phase, error, null), operation, Optional.empty());
+        boolean changesRows = operation.isWrite() || operation instanceof Operation.LocalCommit;
+        return new Result(OutcomeClassifier.ofError(changesRows, phase, error, null), operation, Optional.empty());
     }
 
     private boolean isRolledBack() {
@@ -150,9 +171,12 @@ final class Session implements AutoCloseable {
     public void close() {
         Connection old = connection;
         connection = null;
-        if (old == null) {
-            return;
+        if (old != null) {
+            abort(old);
         }
+    }
+
+    static void abort(Connection old) {
         try {
             // abort, not close: that would wait for a server that does not answer.
             old.abort(Runnable::run);

@@ -26,6 +26,11 @@ import org.jspecify.annotations.Nullable;
 final class Sql implements Operation.Handler<Operation> {
     private static final String EPOCH = "current_setting('quorate.epoch')::bigint";
     private static final String NODE = "current_setting('cluster_name')";
+    private static final String STAMP = NODE + ", NOT pg_is_in_recovery(), " + EPOCH
+            + ", CASE WHEN pg_is_in_recovery() THEN 0 ELSE"
+            + " ('x' || substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8))::bit(32)::bigint END,"
+            + " CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END,"
+            + " current_setting('transaction_isolation')";
 
     private final Connection connection;
     private @Nullable SQLWarning warnings;
@@ -47,22 +52,30 @@ final class Sql implements Operation.Handler<Operation> {
 
     /** Of the server's own words, as part of the transaction. */
     Stamp stamp() throws SQLException {
-        String question = "SELECT " + NODE + ", NOT pg_is_in_recovery(), " + EPOCH
-                + ", CASE WHEN pg_is_in_recovery() THEN 0 ELSE"
-                + " ('x' || substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8))::bit(32)::bigint END,"
-                + " CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END,"
-                + " current_setting('transaction_isolation')";
         try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(question)) {
-            row.next();
-            return new Stamp(
-                    row.getString(1),
-                    row.getBoolean(2),
-                    row.getLong(3),
-                    row.getLong(4),
-                    String.valueOf(row.getString(5)),
-                    Isolation.of(row.getString(6)));
+                ResultSet row = statement.executeQuery("SELECT " + STAMP)) {
+            return stamp(row);
         }
+    }
+
+    /** Inserts a row and commits it with {@code synchronous_commit=local}, in one round trip, because each one takes long on an overloaded server. */
+    Stamp commitLocally() throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("INSERT INTO local_commit (epoch, node) SELECT " + EPOCH + ", " + NODE
+                    + " FROM set_config('synchronous_commit', 'local', true) RETURNING " + STAMP + "; COMMIT");
+            return stamp(statement.getResultSet());
+        }
+    }
+
+    private static Stamp stamp(ResultSet row) throws SQLException {
+        row.next();
+        return new Stamp(
+                row.getString(1),
+                row.getBoolean(2),
+                row.getLong(3),
+                row.getLong(4),
+                String.valueOf(row.getString(5)),
+                Isolation.of(row.getString(6)));
     }
 
     /** Has the COMMIT of a transaction that only reads wait for the standbys, as that of a write does. */
@@ -196,6 +209,11 @@ final class Sql implements Operation.Handler<Operation> {
             }
             return new Operation.Probe(probe.asked(), Optional.of(isPrimary));
         });
+    }
+
+    @Override
+    public Operation localCommit(Operation.LocalCommit commit) {
+        throw new IllegalArgumentException(commit + " includes its own COMMIT: use commitLocally");
     }
 
     @Override

@@ -17,11 +17,13 @@ import java.util.stream.IntStream;
 
 /**
  * All clients of a run: at each place one that follows the primary, and one that stays with the host that was primary at the beginning; and
- * for each host a prober that asks it who it is and whether it writes. One more number is left for the reads at the end.
+ * for each host a prober that asks it who it is and whether it writes, and a client that commits there with {@code synchronous_commit=local}.
+ * One more number is left for the reads at the end.
  */
 public final class Workload implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(40);
     private static final Duration PROBE = Duration.ofMillis(300);
+    private static final Duration LOCAL_COMMIT = Duration.ofMillis(100);
 
     private final List<Client> clients = new ArrayList<>();
     private final Recorder recorder;
@@ -37,7 +39,7 @@ public final class Workload implements AutoCloseable {
 
     /** How many numbers of clients a recorder needs for it. */
     public static int concurrency(int places, int hosts) {
-        return 2 * places + hosts + 1;
+        return 2 * places + 2 * hosts + 1;
     }
 
     /**
@@ -63,6 +65,8 @@ public final class Workload implements AutoCloseable {
         ClientPlace last = places.get(places.size() - 1);
         for (String host : hosts) {
             workload.add(Route.direct(last, host), () -> new Operation.Probe(host, Optional.empty()), PROBE);
+            // The first place still reaches a primary that is partitioned together with a client.
+            workload.add(Route.direct(places.get(0), host), () -> new Operation.LocalCommit(host), LOCAL_COMMIT);
         }
         workload.clients.forEach(Client::start);
         return workload;

@@ -49,6 +49,14 @@ class FullIT {
                 "the primary's data disk hangs")) {
             plans.add(Plan.of(seed, LESS_THAN_A_LEASE, fault));
         }
+        plans.add(Plan.of(seed, Duration.ofMinutes(1), "the primary's backends crash repeatedly"));
+        plans.add(Plan.of(
+                        seed,
+                        LONG,
+                        "the primary's postmaster killed",
+                        "the primary is cut off with a client",
+                        "the primary's host is killed")
+                .underSustainedWrites());
         addOthers(plans);
         plans.removeIf(plan -> !WANTED.matcher(plan.name()).find());
         return plans;

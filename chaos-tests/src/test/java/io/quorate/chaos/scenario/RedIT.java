@@ -33,6 +33,12 @@ class RedIT {
                     .filteredOn(result -> result.verdict() == Verdict.INVALID)
                     .extracting(CheckResult::checker)
                     .contains("epoch-order", "set");
+            // The guarantees exclude this fault, so the checker counts the late commits instead of reporting them.
+            assertThat(run.results())
+                    .filteredOn(result -> result.checker().equals("fencing"))
+                    .singleElement()
+                    .satisfies(result -> assertThat(result.figures().get("allowed-late-commits"))
+                            .isPositive());
         }
     }
 }

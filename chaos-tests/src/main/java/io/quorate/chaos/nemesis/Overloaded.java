@@ -1,0 +1,124 @@
+package io.quorate.chaos.nemesis;
+
+import io.quorate.chaos.check.Commits;
+import io.quorate.chaos.lab.Host;
+import io.quorate.chaos.lab.InfrastructureException;
+import io.quorate.chaos.lab.Shape;
+import io.quorate.chaos.workload.ComputingSessions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Restricts the primary's host to one processor and fills its connections with CPU-bound sessions. If the primary is replaced, the fault measures
+ * when those sessions were killed, and objects if that was after the new primary's first commit.
+ *
+ * @param then a second fault, which is injected while the load runs
+ */
+record Overloaded(Optional<Nemesis> then) implements Nemesis {
+    /** Lets every session receive its statement, and covers some renewals of the lease. */
+    private static final Duration WARM_UP = Duration.ofSeconds(3);
+
+    @Override
+    public String name() {
+        return "the primary is overloaded"
+                + then.map(fault -> ", then " + fault.name()).orElse("");
+    }
+
+    @Override
+    public boolean keepsMajority() {
+        return true;
+    }
+
+    @Override
+    public Injection inject(Scene scene) {
+        Load load = new Load(scene);
+        try {
+            load.start();
+            Optional<Injection> second = then.map(fault -> fault.inject(scene));
+            return new Injection(
+                    List.of(scene.primary()),
+                    () -> second.map(fault -> load.evidence()
+                                    .flatMap(own -> fault.evidence().get().map(other -> own + "; " + other)))
+                            .orElseGet(load::evidence),
+                    () -> {
+                        load.stop();
+                        second.ifPresent(fault -> fault.heal().run());
+                    },
+                    load::objections);
+        } catch (RuntimeException | Error e) {
+            load.stop();
+            throw e;
+        }
+    }
+
+    /** Holds the sessions of one injection and what was measured about them. */
+    private static final class Load {
+        private final Scene scene;
+        private final Host host;
+        private final int count;
+        private final ComputingSessions sessions;
+        private final List<ProcessHandle> backends;
+        private final KillWatch watch;
+        private final List<String> objections = new ArrayList<>();
+        private Duration cpuTime = Duration.ZERO;
+
+        private Load(Scene scene) {
+            this.scene = scene;
+            this.host = scene.primaryHost();
+            this.count = scene.lab().shape().spareConnections();
+            this.sessions = ComputingSessions.open(host, scene.lab().applicationPassword(), count);
+            this.backends = host.processes().find(sessions.backends());
+            this.watch = new KillWatch(host.processes(), backends, scene.recorder()::now);
+        }
+
+        private void start() {
+            if (backends.size() != count) {
+                throw new InfrastructureException(
+                        "found " + backends.size() + " of " + count + " backends on " + host.name());
+            }
+            host.resources().useOneProcessor();
+            Duration before = totalCpuTime();
+            watch.start();
+            sessions.compute();
+            LockSupport.parkNanos(WARM_UP.toNanos());
+            cpuTime = totalCpuTime().minus(before);
+        }
+
+        private Duration totalCpuTime() {
+            return backends.stream()
+                    .flatMap(backend -> backend.info().totalCpuDuration().stream())
+                    .reduce(Duration.ZERO, Duration::plus);
+        }
+
+        /** Ends the measurement, before the fault is healed and terminates the remaining sessions itself. */
+        private Optional<String> evidence() {
+            Optional<Long> firstCommit = new Commits(scene.recorder().history())
+                    .firstAfter(scene.epoch())
+                    .map(commit -> commit.last().time());
+            KillTiming timing = watch.stop(firstCommit);
+            Shape shape = scene.lab().shape();
+            if (timing.isLate() && !shape.isEager()) {
+                objections.add(host.name() + " was fenced late: " + timing.text());
+            }
+            return Evidence.when(
+                    cpuTime.compareTo(Duration.ZERO) > 0,
+                    "%d sessions on %s used %d ms of CPU time in their first %d s; %s"
+                            .formatted(count, host.name(), cpuTime.toMillis(), WARM_UP.toSeconds(), timing.text()));
+        }
+
+        private List<String> objections() {
+            return List.copyOf(objections);
+        }
+
+        private void stop() {
+            watch.cancel();
+            // SIGTERM ends a session without a crash of the server.
+            backends.forEach(ProcessHandle::destroy);
+            sessions.close();
+            host.resources().restore();
+        }
+    }
+}
