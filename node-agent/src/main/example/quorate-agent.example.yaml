@@ -135,6 +135,16 @@ postgres:
   # Unit: size (kB, MB, GB, TB). Default: 16GB.
   divergent_wal_quota: 16GB
 
+  # How long PostgreSQL may neither answer nor make progress before it is killed, and replaced if it is the primary. A disk that
+  # completes no writes gets 4 s more. Raise it for storage that stalls: 15s tolerates a stall of 10 s.
+  # Unit: duration (ms, s, min, h). Default: 5s.
+  unresponsive_timeout: 5s
+
+  # How long PostgreSQL may make progress without answering the agent, accepting a connection or flushing WAL. After that it is
+  # treated like a server that hangs. Progress means that its processes use or wait for a processor, or that its disk completes writes.
+  # Unit: duration (ms, s, min, h). Default: 5min.
+  overload_timeout: 5min
+
 # The right to be primary. The holder stops writing at duration minus margin after the last renewal that a majority logged.
 lease:
   # After a primary's host is lost, writes resume about this much later. Shorter: faster, and less patient with slow disks.

@@ -4,6 +4,7 @@ import io.quorate.agent.identity.Authority;
 import io.quorate.agent.identity.NodeIdentity;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.postgres.ReservedSpace;
+import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Member;
@@ -108,7 +109,8 @@ public record AgentConfig(
                 server.applicationDatabase(),
                 server.divergentWalQuota(),
                 new ReservedSpace(directories.raft(), raft.minFreeSpaceBytes()),
-                certificate());
+                certificate(),
+                server.timeouts());
     }
 
     /** This node's own, as soon as it is made; empty without TLS. */
@@ -179,5 +181,6 @@ public record AgentConfig(
             String applicationRole,
             String applicationDatabase,
             boolean adopt,
-            long divergentWalQuota) {}
+            long divergentWalQuota,
+            ResponseTimeouts timeouts) {}
 }

@@ -6,6 +6,7 @@ import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.config.AgentConfig.RaftSettings;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.MemberKind;
 import java.nio.file.Files;
@@ -138,7 +139,10 @@ final class ConfigAssembly {
                 values.get(Schema.POSTGRES_APPLICATION_ROLE),
                 values.get(Schema.POSTGRES_APPLICATION_DATABASE),
                 values.get(Schema.POSTGRES_ADOPT),
-                values.get(Schema.POSTGRES_DIVERGENT_WAL_QUOTA));
+                values.get(Schema.POSTGRES_DIVERGENT_WAL_QUOTA),
+                new ResponseTimeouts(
+                        values.get(Schema.POSTGRES_UNRESPONSIVE_TIMEOUT),
+                        values.get(Schema.POSTGRES_OVERLOAD_TIMEOUT)));
     }
 
     private List<EffectiveValue> effective() {

@@ -1,6 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.LeaseArithmetic;
@@ -59,6 +60,13 @@ final class Schema {
     static final Setting<Boolean> POSTGRES_ADOPT = Setting.defaulted("postgres.adopt", Format.SWITCH, "false");
     static final Setting<Long> POSTGRES_DIVERGENT_WAL_QUOTA =
             Setting.defaulted("postgres.divergent_wal_quota", Format.size(64L << 20), "16GB");
+
+    static final Setting<Duration> POSTGRES_UNRESPONSIVE_TIMEOUT = Setting.defaulted(
+            "postgres.unresponsive_timeout",
+            Format.duration(ResponseTimeouts.MIN_UNRESPONSIVE, Duration.ofHours(1)),
+            "5s");
+    static final Setting<Duration> POSTGRES_OVERLOAD_TIMEOUT = Setting.defaulted(
+            "postgres.overload_timeout", Format.duration(Duration.ofSeconds(10), Duration.ofHours(24)), "5min");
 
     static final Setting<Path> HOOKS_ON_ROLE_CHANGE =
             Setting.optional("hooks.on_role_change", Format.PATH, "none, no program is called");
@@ -129,6 +137,8 @@ final class Schema {
             POSTGRES_APPLICATION_DATABASE,
             POSTGRES_ADOPT,
             POSTGRES_DIVERGENT_WAL_QUOTA,
+            POSTGRES_UNRESPONSIVE_TIMEOUT,
+            POSTGRES_OVERLOAD_TIMEOUT,
             HOOKS_ON_ROLE_CHANGE,
             HOOKS_TIMEOUT,
             LEASE_DURATION,

@@ -58,10 +58,10 @@ public final class CrashRules {
         return switch (facts.server()) {
             // The agent reports the state from before an operation until that operation has finished.
             case DOWN -> facts.isOperating();
-            case STARTING, SILENT, HUNG, DISPLACED, STANDBY -> true;
+            case STARTING, SILENT, HUNG, DISPLACED, STANDBY, SLOW_STANDBY -> true;
             // An operation fails on such a server within seconds, and the lease is not renewed for it afterwards.
             case REFUSING -> false;
-            case NO_DATA, UNFINISHED, FOREIGN, REFUSING_PRIMARY, STALLED, PRIMARY -> false;
+            case NO_DATA, UNFINISHED, FOREIGN, REFUSING_PRIMARY, STALLED, PRIMARY, SLOW_PRIMARY -> false;
         };
     }
 

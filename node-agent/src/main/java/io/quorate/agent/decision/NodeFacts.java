@@ -29,7 +29,7 @@ public record NodeFacts(
     }
 
     /**
-     * A holder renews only while its server answers, or is known to be down, or an operation with a deadline starts, stops or replaces
+     * A holder renews only while its server answers or makes progress, or is known to be down, or an operation with a deadline starts, stops or replaces
      * it. A primary that gets nothing onto its disk is of no use meanwhile either, and the operation may itself hang on that disk.
      */
     boolean answers() {
@@ -38,7 +38,7 @@ public record NodeFacts(
             case STALLED, FOREIGN -> false;
             // It could not be promoted: the lease is somebody else's soon.
             case REFUSING -> work == Work.BUSY;
-            case REFUSING_PRIMARY -> true;
+            case REFUSING_PRIMARY, SLOW_PRIMARY, SLOW_STANDBY -> true;
             case NO_DATA, UNFINISHED, DOWN, STARTING, STANDBY, PRIMARY -> true;
         };
     }
@@ -50,7 +50,7 @@ public record NodeFacts(
 
     /** It has left recovery, whether it lets the agent in or not. */
     boolean isPrimary() {
-        return server == Server.PRIMARY || server == Server.REFUSING_PRIMARY;
+        return server == Server.PRIMARY || server == Server.REFUSING_PRIMARY || server == Server.SLOW_PRIMARY;
     }
 
     /** The cluster is paused for all that this node knows: a resting guard says so to an agent that has not been told yet. */
@@ -64,6 +64,8 @@ public record NodeFacts(
             case NO_DATA, UNFINISHED, FOREIGN, DOWN -> true;
             case STANDBY -> is(Fact.FENCE_STANDS);
             case STARTING, SILENT, HUNG, DISPLACED, REFUSING, REFUSING_PRIMARY, STALLED, PRIMARY -> false;
+            // An old answer proves nothing: the standby may have been promoted since.
+            case SLOW_STANDBY, SLOW_PRIMARY -> false;
         };
         return isReadOnlyNow && !isOperating();
     }
@@ -170,6 +172,10 @@ public record NodeFacts(
         REFUSING,
         /** Lives, lets the agent not in, and accepts writes. */
         REFUSING_PRIMARY,
+        /** Was last seen in recovery, answers late, and makes progress. */
+        SLOW_STANDBY,
+        /** Accepts writes, answers late, and makes progress. */
+        SLOW_PRIMARY,
         STANDBY,
         /** Accepts writes, and gets none of them onto its disk. */
         STALLED,

@@ -71,6 +71,8 @@ public final class NodeFactsText {
             case DISPLACED -> "PostgreSQL runs in a directory that was renamed, removed or covered";
             case REFUSING -> "PostgreSQL runs, and refuses the agent";
             case REFUSING_PRIMARY -> "PostgreSQL accepts writes, and refuses the agent";
+            case SLOW_STANDBY -> "PostgreSQL was last seen in recovery, and is slow to answer";
+            case SLOW_PRIMARY -> "PostgreSQL accepts writes, and is slow to answer";
             case STANDBY -> "PostgreSQL is in recovery";
             case STALLED -> "PostgreSQL gets no write onto its disk";
             case PRIMARY -> "PostgreSQL accepts writes";

@@ -3,6 +3,7 @@ package io.quorate.agent.loop;
 import io.quorate.agent.decision.Eligibility;
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.ClusterState;
@@ -76,6 +77,14 @@ record HeardStandbys(NodeId self, ClusterState state, Map<NodeId, SeenStatus> ot
                 || Optional.ofNullable(others.get(node))
                         .filter(seen -> seen.status().leavesSync())
                         .isPresent();
+    }
+
+    /** Returns whether the node's agent reports a running standby that streams from this node or is trying to. */
+    boolean follows(NodeId node) {
+        return fresh(node)
+                .filter(status -> status.state() == NodeState.STREAMING || status.state() == NodeState.CATCHING_UP)
+                .filter(status -> status.upstream().equals(Optional.of(self)))
+                .isPresent();
     }
 
     private boolean isWaitedFor(NodeId node) {

@@ -343,8 +343,10 @@ final class Renewals {
     static Optional<WalPosition> ownPosition(NodeView view) {
         return switch (view.server().process()) {
             case PRIMARY -> view.server().position();
-            case REFUSING_PRIMARY -> view.server().position().filter(checkpoint -> isNews(view, checkpoint));
-            case DOWN, STARTING, IN_RECOVERY, REFUSING, UNRESPONSIVE, DISPLACED, FOREIGN -> Optional.empty();
+            case REFUSING_PRIMARY, SLOW_PRIMARY ->
+                view.server().position().filter(checkpoint -> isNews(view, checkpoint));
+            case DOWN, STARTING, IN_RECOVERY, SLOW_STANDBY, REFUSING, UNRESPONSIVE, DISPLACED, FOREIGN ->
+                Optional.empty();
         };
     }
 

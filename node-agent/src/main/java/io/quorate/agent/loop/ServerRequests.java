@@ -170,6 +170,7 @@ final class ServerRequests {
         return switch (seen.process()) {
             case PRIMARY -> "it was started again, and does not let clients in";
             case IN_RECOVERY -> "it was started again, and does not stream";
+            case SLOW_PRIMARY, SLOW_STANDBY -> "it was started again, and is slow to answer";
             case REFUSING, REFUSING_PRIMARY -> "it was started again, and refuses the agent";
             case DOWN, STARTING, UNRESPONSIVE, DISPLACED, FOREIGN -> "it was stopped, and is not up again";
         };

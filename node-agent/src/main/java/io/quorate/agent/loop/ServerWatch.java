@@ -68,7 +68,7 @@ final class ServerWatch implements AutoCloseable {
     /** Looks now, and tells nobody yet. */
     Taken take() {
         long before = moment.getAsLong();
-        return new Taken(server.observe(), before);
+        return new Taken(server.poll(), before);
     }
 
     private void run() {

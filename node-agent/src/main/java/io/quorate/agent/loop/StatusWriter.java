@@ -144,7 +144,8 @@ final class StatusWriter {
     private static Optional<Boolean> admitsClients(ServerObservation server) {
         return switch (server.process()) {
             // A primary that refuses the agent goes on serving: whoever sends clients there has to know.
-            case PRIMARY, IN_RECOVERY, REFUSING_PRIMARY -> Optional.of(server.admitsClients());
+            case PRIMARY, IN_RECOVERY, REFUSING_PRIMARY, SLOW_PRIMARY, SLOW_STANDBY ->
+                Optional.of(server.admitsClients());
             case REFUSING, DOWN, STARTING, UNRESPONSIVE, DISPLACED, FOREIGN -> Optional.empty();
         };
     }
@@ -162,8 +163,8 @@ final class StatusWriter {
             return NodeRole.WITNESS;
         }
         return switch (view.server().process()) {
-            case PRIMARY, REFUSING_PRIMARY -> NodeRole.PRIMARY;
-            case IN_RECOVERY -> NodeRole.STANDBY;
+            case PRIMARY, REFUSING_PRIMARY, SLOW_PRIMARY -> NodeRole.PRIMARY;
+            case IN_RECOVERY, SLOW_STANDBY -> NodeRole.STANDBY;
             case REFUSING, DOWN, STARTING, UNRESPONSIVE, DISPLACED, FOREIGN -> NodeRole.UNKNOWN;
         };
     }
@@ -181,8 +182,8 @@ final class StatusWriter {
         }
         ServerObservation server = view.server();
         return switch (server.process()) {
-            case PRIMARY, REFUSING_PRIMARY -> NodeState.RUNNING;
-            case IN_RECOVERY -> standbyState(server);
+            case PRIMARY, REFUSING_PRIMARY, SLOW_PRIMARY -> NodeState.RUNNING;
+            case IN_RECOVERY, SLOW_STANDBY -> standbyState(server);
             // A word of its own would be none to older agents, which then take the whole status for garbled.
             case REFUSING, STARTING -> NodeState.STARTING;
             case FOREIGN -> NodeState.STOPPED;

@@ -38,7 +38,11 @@ final class SynchronousStandbys {
     /** An agent that is being restarted is back by then. */
     private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
 
+    /** How long the primary counts as overloaded after a late answer. */
+    private static final Duration OVERLOAD = Duration.ofSeconds(10);
+
     private final NodeId self;
+    private final Stopwatch sinceSlow;
     private final LongSupplier nanoTime;
     private Optional<SyncRun> current = Optional.empty();
     private Optional<SyncProof> promoted = Optional.empty();
@@ -49,6 +53,7 @@ final class SynchronousStandbys {
 
     SynchronousStandbys(NodeId self, LongSupplier nanoTime) {
         this.self = self;
+        this.sinceSlow = new Stopwatch(nanoTime);
         this.nanoTime = nanoTime;
     }
 
@@ -97,6 +102,9 @@ final class SynchronousStandbys {
     }
 
     void saw(ServerObservation seen, ClusterState state) {
+        if (seen.process() == ServerProcess.SLOW_PRIMARY) {
+            sinceSlow.restart();
+        }
         Optional<Lsn> end = seen.position().map(WalPosition::lsn);
         if (seen.process() != ServerProcess.PRIMARY || seen.postmaster().isEmpty() || end.isEmpty()) {
             if (seen.process() == ServerProcess.DOWN || seen.process() == ServerProcess.IN_RECOVERY) {
@@ -245,11 +253,11 @@ final class SynchronousStandbys {
         return all;
     }
 
-    private static List<SeenStandby> standbys(
-            SyncRun run, ServerObservation seen, SyncSet configured, HeardStandbys heard) {
+    private List<SeenStandby> standbys(SyncRun run, ServerObservation seen, SyncSet configured, HeardStandbys heard) {
         Set<NodeId> confirmed = seen.replication().confirmed(run.epoch(), run.recovered());
         Map<NodeId, Incarnation> recorded =
                 heard.state().established().map(SyncReplication::members).orElse(Map.of());
+        boolean isOverloaded = sinceSlow.isRunning() && sinceSlow.elapsed().compareTo(OVERLOAD) < 0;
         List<SeenStandby> standbys = new ArrayList<>();
         for (NodeId node : heard.all()) {
             // Who cannot be heard keeps the life that it is recorded with: its walsender tells whether it is there.
@@ -266,7 +274,8 @@ final class SynchronousStandbys {
                     confirmed.contains(node),
                     run.tracks().notConnectedFor(node),
                     run.tracks().notProgressingFor(node),
-                    run.tracks().caughtUpFor(node)));
+                    run.tracks().caughtUpFor(node),
+                    isOverloaded && heard.follows(node)));
         }
         return standbys;
     }

@@ -43,4 +43,30 @@ public record ServerObservation(
         Optional<String> replayDelay,
         boolean admitsClients,
         boolean writesHang,
-        String version) {}
+        String version) {
+
+    /**
+     * Combines what this observation shows of the files with an earlier answer of a server that is now late. The result omits the standbys'
+     * positions and that replay had finished, because decisions must not rely on old values of these.
+     */
+    public ServerObservation repeating(ServerObservation known, boolean isAdmissionOpen) {
+        return new ServerObservation(
+                dataDirectory,
+                known.process.isPrimary() ? ServerProcess.SLOW_PRIMARY : ServerProcess.SLOW_STANDBY,
+                known.postmaster,
+                systemIdentifier,
+                incarnation,
+                known.position,
+                known.replayLsn,
+                known.receiver,
+                false,
+                known.epoch,
+                Replication.NONE,
+                fenceStands,
+                known.isReplayPaused,
+                known.replayDelay,
+                isAdmissionOpen,
+                known.writesHang,
+                version);
+    }
+}

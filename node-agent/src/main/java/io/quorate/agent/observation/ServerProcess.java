@@ -18,6 +18,13 @@ public enum ServerProcess {
     /** The same of a server that has left recovery: accepts writes. */
     REFUSING_PRIMARY,
     /**
+     * Was last seen in recovery. Its answer is late, but it makes progress. The observation repeats old values, which are only reported: it is
+     * never assumed to be read-only, and its position is never used as a promise.
+     */
+    SLOW_STANDBY,
+    /** Has left recovery. Its answer is late, but it makes progress. The observation repeats old values and shows no standbys. */
+    SLOW_PRIMARY,
+    /**
      * Processes exist and do not answer within the deadline: counted as dead when no operation is under way, and never assumed to
      * be read-only.
      */
@@ -29,6 +36,6 @@ public enum ServerProcess {
 
     /** It has left recovery for all that was seen: accepts writes. */
     public boolean isPrimary() {
-        return this == PRIMARY || this == REFUSING_PRIMARY;
+        return this == PRIMARY || this == REFUSING_PRIMARY || this == SLOW_PRIMARY;
     }
 }

@@ -48,8 +48,16 @@ public interface PostgresServer {
         return Optional.empty();
     }
 
-    /** One look; answers within about a second, whatever the server does. */
+    /**
+     * Observes the server, and returns within about a second whatever the server does. The result reflects everything that happened before
+     * the call, unless it shows the server as slow.
+     */
     ServerObservation observe();
+
+    /** Observes the server like {@link #observe}, but also accepts the late answer to a query that was sent since the last call of that method. */
+    default ServerObservation poll() {
+        return observe();
+    }
 
     /** Returns whether the server is starting and its recovery has made progress in the last seconds. Never blocks; any thread. */
     default boolean isRecoveryAdvancing() {

@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param reserved what a clone or a rewind leaves free
  * @param certificate file with this node's key and certificate, by which clients are offered TLS unless its users have one of their own; empty
  *     for an agent without TLS
+ * @param timeouts how long the server may be late
  */
 public record ServerConfig(
         String cluster,
@@ -37,9 +38,10 @@ public record ServerConfig(
         String applicationDatabase,
         long divergentWalQuota,
         ReservedSpace reserved,
-        Optional<Path> certificate) {
+        Optional<Path> certificate,
+        ResponseTimeouts timeouts) {
 
-    /** One of an agent without TLS. */
+    /** Creates the configuration of an agent without TLS and with the default timeouts. */
     public ServerConfig(
             String cluster,
             NodeId node,
@@ -72,7 +74,8 @@ public record ServerConfig(
                 applicationDatabase,
                 divergentWalQuota,
                 reserved,
-                Optional.empty());
+                Optional.empty(),
+                ResponseTimeouts.DEFAULT);
     }
 
     /** Where the agent reaches its own server by TCP, as the other nodes do. */

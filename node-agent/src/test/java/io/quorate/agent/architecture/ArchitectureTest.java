@@ -73,6 +73,7 @@ class ArchitectureTest {
                         ".access",
                         ".entry",
                         ".config",
+                        ".health",
                         ".archive",
                         ".upkeep",
                         ".rewind",

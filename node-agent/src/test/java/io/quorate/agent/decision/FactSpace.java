@@ -72,7 +72,10 @@ final class FactSpace {
         if (work != Work.IDLE) {
             return List.of(ServerRequest.NONE);
         }
-        boolean runs = server == Server.PRIMARY || server == Server.REFUSING_PRIMARY || server == Server.STANDBY;
+        boolean runs = server == Server.PRIMARY
+                || server == Server.REFUSING_PRIMARY
+                || server == Server.SLOW_PRIMARY
+                || server == Server.STANDBY;
         return runs ? List.of(ServerRequest.values()) : List.of(ServerRequest.NONE, ServerRequest.REINIT);
     }
 

@@ -116,6 +116,16 @@ class NodeFactsReaderTest {
     }
 
     @Test
+    void a_slow_server_is_hung_only_if_its_writes_hang() {
+        Duration ages = LIMIT.multipliedBy(1000);
+
+        assertThat(server(ServerProcess.SLOW_STANDBY, false, ages)).isEqualTo(Server.SLOW_STANDBY);
+        assertThat(server(ServerProcess.SLOW_PRIMARY, false, ages)).isEqualTo(Server.SLOW_PRIMARY);
+        assertThat(server(ServerProcess.SLOW_PRIMARY, true, LIMIT)).isEqualTo(Server.STALLED);
+        assertThat(server(ServerProcess.SLOW_PRIMARY, true, ages)).isEqualTo(Server.HUNG);
+    }
+
+    @Test
     void a_server_that_refuses_the_agent_is_not_hung_however_long_it_does_unless_its_writes_hang() {
         Duration ages = LIMIT.multipliedBy(1000);
         assertThat(server(ServerProcess.REFUSING, false, ages)).isEqualTo(Server.REFUSING);

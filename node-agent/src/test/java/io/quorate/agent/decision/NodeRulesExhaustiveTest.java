@@ -198,6 +198,31 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
+    void a_slow_server_keeps_its_lease_and_is_killed_only_when_a_prompt_one_would_be() {
+        everywhere((facts, action) -> {
+            if (facts.server() != Server.SLOW_PRIMARY) {
+                return facts.server() != Server.SLOW_STANDBY
+                        || action != NodeAction.END_AT_ONCE
+                        || facts.standing() == Standing.NO_MEMBER
+                        || NodeRules.decide(facts)
+                                .equals(NodeRules.decide(changed(facts, Server.STANDBY, facts.others())));
+            }
+            NodeAction prompt = NodeRules.decide(asSeen(facts)).action();
+            return (action == NodeAction.END_AT_ONCE) == (prompt == NodeAction.END_AT_ONCE)
+                    && (action == NodeAction.RENEW) == (prompt == NodeAction.RENEW);
+        });
+    }
+
+    @Test
+    void a_stale_observation_is_no_basis_for_an_election_a_release_or_the_synchronous_standbys() {
+        everywhere((facts, action) -> (facts.server() != Server.SLOW_STANDBY && facts.server() != Server.SLOW_PRIMARY)
+                || switch (action) {
+                    case PROMOTE, CUT_RECEIVER, GUARD_NO_LEASE, RELEASE, REWIND, KEEP_SYNC, ADMIT_CLIENTS -> false;
+                    default -> true;
+                });
+    }
+
+    @Test
     void a_primary_that_gets_nothing_onto_its_disk_is_not_renewed_whatever_goes_on() {
         everywhere((facts, action) -> facts.server() != Server.STALLED
                 || (action != NodeAction.RENEW && action != NodeAction.RENEW_TO_RESUME));

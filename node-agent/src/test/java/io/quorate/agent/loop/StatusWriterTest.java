@@ -83,6 +83,18 @@ class StatusWriterTest {
     }
 
     @Test
+    void a_slow_server_keeps_its_role_and_state() {
+        NodeStatus primary = status(ServerProcess.SLOW_PRIMARY);
+        assertThat(primary.role()).isEqualTo(NodeRole.PRIMARY);
+        assertThat(primary.state()).isEqualTo(NodeState.RUNNING);
+        assertThat(primary.admitsClients()).isPresent();
+
+        NodeStatus standby = status(ServerProcess.SLOW_STANDBY);
+        assertThat(standby.role()).isEqualTo(NodeRole.STANDBY);
+        assertThat(standby.state()).isEqualTo(status(ServerProcess.IN_RECOVERY).state());
+    }
+
+    @Test
     void a_server_that_refuses_its_agent_serves_as_a_primary_and_is_not_to_be_chosen_as_a_standby() {
         NodeStatus primary = status(ServerProcess.REFUSING_PRIMARY);
         assertThat(primary.role()).isEqualTo(NodeRole.PRIMARY);

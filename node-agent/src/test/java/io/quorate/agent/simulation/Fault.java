@@ -37,6 +37,10 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
         PAUSE,
         SWITCHOVER,
         STARTED_BY_HAND,
+        /** PostgreSQL answers seconds late but makes progress. Lasts four times as long as other faults. */
+        POSTGRES_IS_SLOW,
+        /** The guards need longer to kill PostgreSQL. Lasts four times as long as other faults. */
+        GUARDS_ARE_SLOW,
         /** Until a moment after the next doubt: a renewal and the promises race. */
         IS_CUT_OFF_UNTIL_DOUBTED,
         /** The same, and its agent stands still for as long as the fault lasts: standbys could stream again in the doubt. */
@@ -48,6 +52,11 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
         /** Drawn only in lives with eager failover. */
         boolean isEager() {
             return compareTo(IS_CUT_OFF_UNTIL_DOUBTED) >= 0;
+        }
+
+        /** Returns whether the fault is drawn only in runs with overload. */
+        boolean isOverload() {
+            return this == POSTGRES_IS_SLOW || this == GUARDS_ARE_SLOW;
         }
 
         /** Where it meets the primary it says nothing: a standby's it has to be. */

@@ -22,6 +22,7 @@ final class Host {
     private boolean isOff;
     private boolean isSuspended;
     private boolean areReportsLost;
+    private boolean isOverloaded;
     private long confirmationDelay;
     private long resumedAt = Long.MIN_VALUE / 2;
 
@@ -78,7 +79,16 @@ final class Host {
 
     /** It was suspended until a moment ago: its guard may not have had its turn yet. */
     boolean isWakingUp() {
-        return isSuspended || world.events().now() - resumedAt < 500 * Dice.MS;
+        return isSuspended || world.events().now() - resumedAt < 500 * Dice.MS + guard.longestDelay();
+    }
+
+    /** Returns whether PostgreSQL answers late on this host: see {@link SimLateAnswers}. */
+    boolean isOverloaded() {
+        return isOverloaded;
+    }
+
+    void overload(boolean isOn) {
+        isOverloaded = isOn;
     }
 
     boolean areReportsLost() {
@@ -194,7 +204,8 @@ final class Host {
 
     @Override
     public String toString() {
-        return postgres + "; " + guard + (isOff ? "; off" : "") + (isSuspended ? "; suspended" : "")
+        return postgres + "; " + guard + (isOff ? "; off" : "") + (isOverloaded ? "; overloaded" : "")
+                + (isSuspended ? "; suspended" : "")
                 + agent.map(running -> running.process().isStopped() ? "; agent frozen" : "")
                         .orElse("; no agent")
                 + "; " + raft.leadership() + " applied " + raft.applied().index();

@@ -79,6 +79,7 @@ final class Nemesis {
                 }
             }
             case WALL_CLOCK_IS_SET -> host.clock().setWall((fault.number() % 2 == 0 ? 1 : -1) * fault.lasts());
+            case POSTGRES_IS_SLOW, GUARDS_ARE_SLOW -> overload(fault, host);
             case PAUSE -> during(fault, this::pause, this::resume);
             case SWITCHOVER -> switchOver(host);
             case LEADER_IS_DEPOSED -> world.raft().depose();
@@ -87,6 +88,16 @@ final class Nemesis {
             case IS_CUT_OFF_UNTIL_DOUBTED, SEEMS_LOST, IS_DOUBTED_FOR_NOTHING, REPORTS_ARE_LOST, CONFIRMS_LATE ->
                 alarm(fault, host);
             default -> happenToServer(fault, host);
+        }
+    }
+
+    private void overload(Fault fault, Host host) {
+        if (fault.kind() == Fault.Kind.POSTGRES_IS_SLOW) {
+            host.overload(true);
+            after(4 * fault.lasts(), () -> host.overload(false));
+        } else {
+            host.guard().delay(world.parts().slowGuardDelay());
+            after(4 * fault.lasts(), () -> host.guard().delay(0));
         }
     }
 
@@ -238,6 +249,8 @@ final class Nemesis {
             host.powerOn();
             host.loseReports(false);
             host.confirmLate(0);
+            host.overload(false);
+            host.guard().delay(0);
             host.postgres().goOn();
             host.postgres().streamSlowly(false);
             host.postgres().pauseReplay(false);

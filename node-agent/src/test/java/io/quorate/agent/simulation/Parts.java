@@ -46,6 +46,29 @@ interface Parts {
     /** The same in a cluster that is founded with eager failover. */
     Parts EAGER = new Eager() {};
 
+    /** Adds slow servers and slow guards to the faults of {@link #REAL}. */
+    Parts OVERLOADED = new Parts() {
+        @Override
+        public List<Fault.Kind> faults() {
+            return withOverload(REAL.faults());
+        }
+    };
+
+    /** Adds slow servers and slow guards to the faults of {@link #EAGER}. */
+    Parts OVERLOADED_EAGER = new Eager() {
+        @Override
+        public List<Fault.Kind> faults() {
+            return withOverload(EAGER.faults());
+        }
+    };
+
+    private static List<Fault.Kind> withOverload(List<Fault.Kind> others) {
+        List<Fault.Kind> kinds = new ArrayList<>(others);
+        kinds.addAll(Collections.nCopies(8, Fault.Kind.POSTGRES_IS_SLOW));
+        kinds.addAll(Collections.nCopies(4, Fault.Kind.GUARDS_ARE_SLOW));
+        return kinds;
+    }
+
     /** Everything may go wrong, polite restarts and false alarms too. */
     interface Eager extends Parts {
         @Override
@@ -55,7 +78,9 @@ interface Parts {
 
         @Override
         default List<Fault.Kind> faults() {
-            return List.of(Fault.Kind.values());
+            return Stream.of(Fault.Kind.values())
+                    .filter(kind -> !kind.isOverload())
+                    .toList();
         }
 
         @Override
@@ -137,13 +162,18 @@ interface Parts {
     /** What may go wrong in its lives. */
     default List<Fault.Kind> faults() {
         return Stream.of(Fault.Kind.values())
-                .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED && !kind.isEager())
+                .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED && !kind.isEager() && !kind.isOverload())
                 .toList();
     }
 
     /** What the log is written in, from some moment on. */
     default int format() {
         return ClusterState.FIRST_FORMAT_VERSION;
+    }
+
+    /** Returns the nanoseconds that a slow guard needs in addition to its usual time. The sum stays within the lease margin. */
+    default long slowGuardDelay() {
+        return 500 * Dice.MS;
     }
 
     /** What an agent's death does to its guards. */

@@ -86,6 +86,19 @@ enum SeededBug implements Parts {
         }
     },
 
+    /** Under load the guards need longer than the lease margin to kill PostgreSQL. */
+    GUARD_IS_SLOWER_THAN_THE_MARGIN {
+        @Override
+        public long slowGuardDelay() {
+            return 3_000 * Dice.MS;
+        }
+
+        @Override
+        public List<Fault.Kind> faults() {
+            return List.of(Fault.Kind.GUARDS_ARE_SLOW, Fault.Kind.AGENT_FREEZES);
+        }
+    },
+
     /** Whoever kills the agent has killed the guards. */
     GUARD_DIES_WITH_THE_AGENT {
         @Override

@@ -39,6 +39,11 @@ class ServerWrapper implements PostgresServer {
     }
 
     @Override
+    public ServerObservation poll() {
+        return real.poll();
+    }
+
+    @Override
     public List<String> problems() {
         return real.problems();
     }

@@ -29,6 +29,8 @@ final class SimGuard implements LeaseGuard {
     private Duration deadline = Duration.ZERO;
     private boolean hasFired;
     private int ends;
+    private long delay;
+    private long longestDelay;
 
     SimGuard(SimPostgres server, HostClock clock, Events events, Dice dice) {
         this.server = server;
@@ -133,6 +135,16 @@ final class SimGuard implements LeaseGuard {
         return living == 2;
     }
 
+    /** Makes the guards take this many nanoseconds longer to kill the server. */
+    void delay(long nanos) {
+        delay = nanos;
+        longestDelay = Math.max(longestDelay, nanos);
+    }
+
+    long longestDelay() {
+        return longestDelay;
+    }
+
     /** One of the two is killed. */
     void killOne() {
         living = Math.max(0, living - 1);
@@ -162,7 +174,7 @@ final class SimGuard implements LeaseGuard {
         boolean isDue = order == Order.NOTHING || (order == Order.DEADLINE && isPassed());
         if (isDue && !hasFired) {
             hasFired = true;
-            life.after(dice.millis(5, LONGEST_STOP), this::end);
+            life.after(dice.millis(5, LONGEST_STOP) + delay, this::end);
         }
     }
 

@@ -33,6 +33,7 @@ final class SimServerPort implements PostgresServer {
     private final World world;
     private final SimThreads threads;
     private final Dice dice;
+    private final SimLateAnswers answers;
 
     SimServerPort(SimPostgres server, World world, SimThreads threads, Dice dice) {
         this.server = server;
@@ -40,11 +41,17 @@ final class SimServerPort implements PostgresServer {
         this.world = world;
         this.threads = threads;
         this.dice = dice;
+        this.answers = new SimLateAnswers(server, world, dice);
     }
 
     @Override
     public ServerObservation observe() {
-        return SimLook.of(server, world);
+        return answers.observe();
+    }
+
+    @Override
+    public ServerObservation poll() {
+        return answers.poll();
     }
 
     @Override
@@ -393,6 +400,6 @@ final class SimServerPort implements PostgresServer {
         if (world.areErrorsOn() && dice.happens(world.machines().standstill())) {
             threads.standStill(dice.millis(500, 15_000));
         }
-        threads.pause(dice.usuallyMillis(least, most));
+        threads.pause(dice.usuallyMillis(least, most) + answers.delay());
     }
 }

@@ -9,7 +9,7 @@ import java.util.Optional;
  * of the two takes it for broken when it hears of its end, or nothing for {@link #LONGEST_SILENCE}.
  */
 final class WalStream {
-    /** As wal_sender_timeout and wal_receiver_timeout are set. */
+    /** Matches wal_sender_timeout on the primary and the TCP timeouts of the standby's connection. */
     private static final long LONGEST_SILENCE = 5_000 * Dice.MS;
 
     private final World world;

@@ -15,6 +15,7 @@ import java.time.Duration;
  * @param notConnectedFor zero while it is connected
  * @param notProgressingFor how long it has been behind without its flush position moving; zero while it moves or is at the end
  * @param caughtUpFor how long it has been streaming with less than {@link StandbySelection#CLOSE_BYTES} to go; zero when it is not
+ * @param waitsForSlowPrimary the primary is overloaded, and the standby's agent reports that the standby is running and follows it
  */
 public record SeenStandby(
         NodeId node,
@@ -25,7 +26,8 @@ public record SeenStandby(
         boolean hasConfirmed,
         Duration notConnectedFor,
         Duration notProgressingFor,
-        Duration caughtUpFor) {
+        Duration caughtUpFor,
+        boolean waitsForSlowPrimary) {
 
     boolean isConnected() {
         return notConnectedFor.isZero();

@@ -22,6 +22,12 @@ public final class StandbySelection {
     /** Longer than a slow disk's worst flush that is worth waiting for. */
     public static final Duration LONGEST_STALL = Duration.ofSeconds(5);
 
+    /**
+     * Replaces both limits while the primary itself is the cause: its walsenders wait for a processor, and a new connection takes long. Removing
+     * the standby would only leave the commits without a second copy.
+     */
+    public static final Duration LONGEST_WAIT_FOR_SLOW_PRIMARY = Duration.ofMinutes(1);
+
     /** A newcomer has to stay close this long, so that one that comes and goes does not change the set each time. */
     public static final Duration PROBATION = Duration.ofSeconds(1);
 
@@ -74,9 +80,11 @@ public final class StandbySelection {
     }
 
     private static boolean holdsOn(SeenStandby standby) {
+        Duration absence = standby.waitsForSlowPrimary() ? LONGEST_WAIT_FOR_SLOW_PRIMARY : LONGEST_ABSENCE;
+        Duration stall = standby.waitsForSlowPrimary() ? LONGEST_WAIT_FOR_SLOW_PRIMARY : LONGEST_STALL;
         return !standby.mustLeave()
-                && standby.notConnectedFor().compareTo(LONGEST_ABSENCE) < 0
-                && standby.notProgressingFor().compareTo(LONGEST_STALL) < 0;
+                && standby.notConnectedFor().compareTo(absence) < 0
+                && standby.notProgressingFor().compareTo(stall) < 0;
     }
 
     private static boolean isReady(SeenStandby standby) {

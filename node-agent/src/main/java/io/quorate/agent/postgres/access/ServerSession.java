@@ -80,6 +80,24 @@ public final class ServerSession implements AutoCloseable {
         return STATEMENT_TIMEOUT.equals(e.getSQLState()) || e.getCause() instanceof SocketTimeoutException;
     }
 
+    /** Returns the process ID of the backend, or nothing if the connection is closed. May be called from any thread. */
+    public Optional<Long> backendPid() {
+        try {
+            return Optional.of((long) connection.unwrap(PGConnection.class).getBackendPID());
+        } catch (SQLException closed) {
+            return Optional.empty();
+        }
+    }
+
+    /** Closes the socket, so that a running statement fails. May be called from any thread; the owner still closes the session. */
+    public void abort() {
+        try {
+            connection.abort(Runnable::run);
+        } catch (SQLException e) {
+            LOG.atDebug().log("could not abort a session: {}", e.getMessage());
+        }
+    }
+
     public boolean isGone() {
         try {
             return connection.isClosed();

@@ -10,6 +10,8 @@ import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.StandbyName;
 import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.LockFile;
+import io.quorate.agent.process.ProcessStatus;
 import io.quorate.agent.process.RawText;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -29,6 +31,8 @@ import java.util.stream.Collectors;
  */
 public final class LiveSettings {
     private static final String RELOAD_SETTING = "quorate.reload";
+    private static final Duration RELOAD = Duration.ofSeconds(5);
+    private static final Duration RELOAD_UNDER_LOAD = Duration.ofMinutes(1);
     private static final Duration POLL = Duration.ofMillis(2);
     private static final int MOST_MISTAKES = 3;
 
@@ -206,8 +210,12 @@ public final class LiveSettings {
             writer.writeForThisRun(files.reload(), ConfigText.setting(RELOAD_SETTING, token));
         }
         session.execute("SELECT pg_reload_conf()");
-        Deadline limit = deadline.atMost(Duration.ofSeconds(5));
+        Deadline longest = deadline.atMost(RELOAD_UNDER_LOAD);
+        Deadline limit = longest.atMost(RELOAD);
         while (!token.equals(session.text("SELECT current_setting('" + RELOAD_SETTING + "')"))) {
+            if (isPostmasterBusy()) {
+                limit = longest.atMost(RELOAD);
+            }
             if (limit.hasPassed()) {
                 throw new OperationFailed("PostgreSQL did not take over the changed configuration: "
                         + SettingMistakes.of(session).stream()
@@ -216,6 +224,15 @@ public final class LiveSettings {
             }
             Thread.sleep(POLL.toMillis());
         }
+    }
+
+    /** Returns whether the postmaster runs, or waits for a processor or a disk. It may then not have handled the reload signal yet. */
+    private boolean isPostmasterBusy() throws IOException {
+        return LockFile.read(files.data())
+                .flatMap(LockFile::pid)
+                .flatMap(ProcessStatus::of)
+                .filter(status -> status.state() == 'R' || status.state() == 'D')
+                .isPresent();
     }
 
     /** Fails if PostgreSQL cannot read the user's pg_hba lines: it then goes on with the old ones. */

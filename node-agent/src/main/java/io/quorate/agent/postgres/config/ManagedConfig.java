@@ -83,8 +83,10 @@ final class ManagedConfig {
                 .append(setting("hot_standby", "on"))
                 .append(setting("synchronous_standby_names", SyncList.blocked()))
                 .append(setting("wal_retrieve_retry_interval", "100ms"))
-                .append(setting("wal_receiver_status_interval", "10s"))
-                .append(setting("wal_receiver_timeout", "5s"))
+                // A walsender that had to wait for a processor always finds a recent reply, and does not time out.
+                .append(setting("wal_receiver_status_interval", "2s"))
+                // The standby waits for such a walsender. TCP keepalives detect a lost host in 5 s: see UpstreamConfig.
+                .append(setting("wal_receiver_timeout", "60s"))
                 .append(setting("wal_sender_timeout", "5s"))
                 .append(setting("wal_receiver_create_temp_slot", "off"))
                 .append(setting("restore_command", ""))

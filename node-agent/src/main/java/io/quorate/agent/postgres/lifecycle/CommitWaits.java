@@ -39,6 +39,9 @@ public final class CommitWaits {
     private static final Duration POLL = Duration.ofMillis(5);
     private static final Duration ONE_ANSWER = Duration.ofSeconds(5);
 
+    /** An overloaded server can need a minute to start a backend, and a login gets half of this limit. */
+    private static final Duration CONNECTION = Duration.ofMinutes(2);
+
     private static final String SHOWN = "SELECT current_setting('synchronous_standby_names'), current_setting('"
             + EpochSetting.NAME + "', true), clock_timestamp()::text, pg_postmaster_start_time()::text";
 
@@ -118,7 +121,7 @@ public final class CommitWaits {
             throws SQLException, OperationFailed, InterruptedException {
         Deadline limit = deadline.atMost(ONE_ANSWER);
         while (true) {
-            try (ServerSession fresh = on.sessions().openNew(limit)) {
+            try (ServerSession fresh = on.sessions().openNew(deadline.atMost(CONNECTION))) {
                 Shown shown = Shown.in(fresh);
                 if (!shown.serverStart().equals(wanted.serverStart())) {
                     throw new OperationFailed("the server was started again meanwhile");

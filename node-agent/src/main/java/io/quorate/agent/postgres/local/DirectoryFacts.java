@@ -28,6 +28,12 @@ record DirectoryFacts(
                 known.version());
     }
 
+    /** See {@link ServerObservation#repeating}. */
+    ServerObservation stale(ServerObservation known, boolean admitsClients) {
+        return with(known.process(), known.postmaster(), known.position(), known.receiver())
+                .repeating(known, admitsClients);
+    }
+
     /** Nothing is known but this. */
     ServerObservation with(
             ServerProcess process, Optional<Long> postmaster, Optional<WalPosition> position, ReceiverState receiver) {

@@ -2,7 +2,6 @@ package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.DoubtSteps;
@@ -34,7 +33,6 @@ import io.quorate.agent.postgres.lifecycle.UnendingSessions;
 import io.quorate.agent.postgres.lifecycle.UpstreamQuestion;
 import io.quorate.agent.postgres.lifecycle.UpstreamSwitch;
 import io.quorate.agent.postgres.progress.Checkpoints;
-import io.quorate.agent.postgres.progress.RecoveryWatch;
 import io.quorate.agent.postgres.rejoin.CloneRun;
 import io.quorate.agent.postgres.rejoin.IncompleteClone;
 import io.quorate.agent.postgres.rejoin.Initialisation;
@@ -52,6 +50,7 @@ import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -71,7 +70,6 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     private final ServerObserver observer;
     private final CommitWaits waits;
     private final Checkpoints checkpoints;
-    private final RecoveryWatch recovery;
 
     /** No program of an earlier agent, or of an earlier operation, can be left. */
     private volatile boolean isNoProgramLeft;
@@ -94,7 +92,6 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         this.observer = new ServerObserver(on, own);
         this.waits = new CommitWaits(on);
         this.checkpoints = new Checkpoints(on);
-        this.recovery = new RecoveryWatch(on);
     }
 
     /** Brings the settings that are the same on all nodes to this server. */
@@ -148,14 +145,17 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ServerObservation observe() {
-        ServerObservation seen = observer.observe();
-        recovery.observe(seen.process() == ServerProcess.STARTING);
-        return seen;
+        return observer.observe();
+    }
+
+    @Override
+    public ServerObservation poll() {
+        return observer.poll();
     }
 
     @Override
     public boolean isRecoveryAdvancing() {
-        return recovery.isAdvancing();
+        return observer.isRecoveryAdvancing();
     }
 
     @Override
@@ -336,12 +336,10 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     private void endLeftOverPrograms(Deadline deadline) throws IOException, InterruptedException {
         List<Long> ended = on.programs().endLeftOver(deadline);
         if (!ended.isEmpty()) {
+            Path data = on.files().data();
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
-                    .log(
-                            "ended programs that an earlier agent had left working on {}: processes {}",
-                            on.files().data(),
-                            ended);
+                    .log("ended programs that an earlier agent had left working on {}: processes {}", data, ended);
         }
     }
 
@@ -349,17 +347,16 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     public boolean endAtOnce(Duration deadline) {
         boolean isLeftAlone = own.areOthers();
         boolean isNoneLeft = on.processes().endAll(deadline);
+        Path data = on.files().data();
         try {
-            if (!isLeftAlone && !DataDirectoryLook.isEmpty(on.files().data())) {
+            if (!isLeftAlone && !DataDirectoryLook.isEmpty(data)) {
                 on.fence().restore();
             }
         } catch (IOException e) {
             LOG.atError()
                     .addKeyValue("node", on.settings().node())
                     .setCause(e)
-                    .log(
-                            "the standing fence cannot be restored in {}",
-                            on.files().data());
+                    .log("the standing fence cannot be restored in {}", data);
         }
         return isNoneLeft;
     }
@@ -395,7 +392,6 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         void run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;
     }
 
-    /** An operation that needs a session. */
     @FunctionalInterface
     private interface SessionStep {
         void run(ServerSession session, Deadline deadline)

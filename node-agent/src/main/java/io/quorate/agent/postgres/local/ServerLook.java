@@ -7,13 +7,14 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.StandbyPosition;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
 import io.quorate.agent.postgres.entry.RefusedByServer;
+import io.quorate.agent.postgres.health.ObservationSessions;
+import io.quorate.agent.postgres.health.ObservationSessions.Answer;
 import io.quorate.agent.postgres.lifecycle.ControlFileWatch;
 import io.quorate.agent.postgres.lifecycle.StartPhase;
+import io.quorate.agent.process.LockFile;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -29,11 +30,12 @@ final class ServerLook {
 
     private static final String TOPIC = "look";
     private static final String OWNER = "owner";
-    private static final Duration ANSWER_LIMIT = Duration.ofMillis(900);
+    private static final Duration ANSWER_LIMIT = Duration.ofMillis(800);
 
     private final ServerContext on;
     private final OwnData own;
     private final ObservationSessions sessions;
+    private final SlowServer slow;
     private final StartPhase startPhase;
     private final WriteWatch writes;
     private final ControlFileWatch control;
@@ -42,22 +44,24 @@ final class ServerLook {
     private final EntryLines lines;
     private String version = "";
 
-    /** The postmaster one of whose sessions has not answered in time, if none has since. */
-    private Optional<Long> silent = Optional.empty();
+    /** The generation in which the role that {@link #slow} remembers was determined. */
+    private long generationOfRole;
 
     ServerLook(ServerContext on, OwnData own) {
         this.on = on;
         this.own = own;
-        this.sessions = new ObservationSessions(on.sessions());
+        this.sessions = new ObservationSessions(on.sessions(), on.settings().timeouts());
+        this.slow = new SlowServer(on);
         this.startPhase = new StartPhase(on.files());
-        this.writes = new WriteWatch(on);
+        this.writes = new WriteWatch(on, slow);
         this.control = new ControlFileWatch(on);
         this.outside = new OutsideLook(on, control, writes);
         this.place = new ServerPlace(on);
         this.lines = new EntryLines(on);
     }
 
-    ServerObservation take() throws IOException, InterruptedException {
+    /** @param generation only the answer to a query that was sent in the same generation describes the present */
+    ServerObservation take(long generation) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(ANSWER_LIMIT);
         DirectoryFacts facts = facts(deadline);
         // Right before the look at the processes: somebody may put other data there, and start them.
@@ -65,13 +69,11 @@ final class ServerLook {
         Optional<Long> postmaster = on.processes().postmaster();
         on.problems().report(OWNER, others.stream().toList());
         if (place.isLost(facts.dataDirectory())) {
-            sessions.close();
-            writes.forget();
+            forgetServer();
             return facts.with(ServerProcess.DISPLACED, postmaster, Optional.empty(), UNKNOWN_RECEIVER);
         }
         if (postmaster.isEmpty() && on.processes().all().isEmpty()) {
-            sessions.close();
-            writes.forget();
+            forgetServer();
             if (others.isPresent()) {
                 return facts.with(ServerProcess.FOREIGN, Optional.empty(), Optional.empty(), ReceiverState.CUT);
             }
@@ -80,18 +82,79 @@ final class ServerLook {
             return facts.with(ServerProcess.DOWN, Optional.empty(), position, ReceiverState.CUT);
         }
         if (postmaster.isEmpty()) {
+            slow.forget();
             return facts.with(ServerProcess.UNRESPONSIVE, postmaster, Optional.empty(), UNKNOWN_RECEIVER);
         }
         lines.bringUpToDate(deadline);
+        return ofRunningServer(facts, postmaster.get(), generation, deadline);
+    }
+
+    private void forgetServer() {
+        sessions.close();
+        writes.forget();
+        slow.forget();
+    }
+
+    private ServerObservation ofRunningServer(DirectoryFacts facts, long postmaster, long generation, Deadline deadline)
+            throws IOException, InterruptedException {
+        slow.watch(postmaster);
         try {
-            ServerObservation seen = askAgainIfGone(facts, postmaster.get(), deadline);
-            silent = Optional.empty();
-            on.problems().report(TOPIC, List.of());
-            return seen;
+            Optional<Answer> answer = askAgainIfGone(postmaster, generation, deadline);
+            if (answer.isPresent() && answer.get().generation() != generation) {
+                // An operation may have changed the server since this query was sent.
+                record(facts, postmaster, answer.get());
+                answer = askAgainIfGone(postmaster, generation, deadline);
+            }
+            if (answer.isEmpty()) {
+                return withoutAnswer(facts, postmaster, generation);
+            }
+            ServerObservation seen = record(facts, postmaster, answer.get());
+            boolean acceptsConnections = sessions.connectionDelay()
+                    .map(delay -> slow.excusesConnection(delay, writes.isWalWaiting()))
+                    .orElse(true);
+            return acceptsConnections ? seen : unresponsive(facts, postmaster);
         } catch (SQLException e) {
-            sessions.closeOrdinary();
-            return withoutSession(facts, postmaster.get(), e, deadline);
+            slow.failed();
+            return withoutSession(facts, postmaster, e, deadline);
         }
+    }
+
+    private ServerObservation withoutAnswer(DirectoryFacts facts, long postmaster, long generation)
+            throws IOException, InterruptedException {
+        if (startPhase.isGoingOn(postmaster, new SQLException("the server has not answered yet"))) {
+            return facts.with(ServerProcess.STARTING, Optional.of(postmaster), Optional.empty(), UNKNOWN_RECEIVER);
+        }
+        if (!acceptsQueries() || !slow.excusesQuery(ANSWER_LIMIT, writes.isWalWaiting())) {
+            return unresponsive(facts, postmaster);
+        }
+        boolean isRoleKnown = slow.known()
+                .filter(known -> known.process().isPrimary() || generationOfRole == generation)
+                .isPresent();
+        if (!isRoleKnown) {
+            // The agent has just started, or an operation may have promoted the standby.
+            ServerObservation recorded = outside.take(facts, postmaster, Deadline.in(ANSWER_LIMIT));
+            if (recorded.process().isPrimary() || slow.known().isEmpty()) {
+                slow.remember(recorded);
+            }
+            generationOfRole = generation;
+        }
+        boolean admitsClients = on.live().isAdmissionOpen();
+        return slow.known()
+                .map(known -> facts.stale(known, admitsClients))
+                .orElseGet(() -> unresponsive(facts, postmaster));
+    }
+
+    /** Returns false while the server starts or shuts down: it then has no role to keep. */
+    private boolean acceptsQueries() throws IOException {
+        return LockFile.read(on.files().data())
+                .flatMap(LockFile::status)
+                .filter(status -> status.equals("starting") || status.equals("stopping"))
+                .isEmpty();
+    }
+
+    private ServerObservation unresponsive(DirectoryFacts facts, long postmaster) {
+        sessions.abandonLateRequests();
+        return facts.with(ServerProcess.UNRESPONSIVE, Optional.of(postmaster), Optional.empty(), UNKNOWN_RECEIVER);
     }
 
     private ServerObservation withoutSession(
@@ -100,7 +163,7 @@ final class ServerLook {
         if (startPhase.isGoingOn(postmaster, answer)) {
             return facts.with(ServerProcess.STARTING, Optional.of(postmaster), Optional.empty(), UNKNOWN_RECEIVER);
         }
-        if (doesRefuse(answer, postmaster)) {
+        if (doesRefuse(answer)) {
             return outside.take(facts, postmaster, deadline);
         }
         return facts.with(ServerProcess.UNRESPONSIVE, Optional.of(postmaster), Optional.empty(), UNKNOWN_RECEIVER);
@@ -110,13 +173,14 @@ final class ServerLook {
      * Whether it lives, for all that it says. That there is no room shows a postmaster: where a session has hung a moment ago it may be full of
      * others that hang.
      */
-    private boolean doesRefuse(SQLException answer, long postmaster) {
+    private boolean doesRefuse(SQLException answer) {
         Optional<RefusedByServer> refusal = RefusedByServer.in(answer);
         if (refusal.isEmpty()) {
-            silent = ServerSession.isTimeout(answer) ? Optional.of(postmaster) : silent;
             return false;
         }
-        silent = refusal.get().isForRoom() ? silent : Optional.empty();
+        if (!refusal.get().isForRoom()) {
+            sessions.backendAnswered();
+        }
         boolean isToldElsewhere = answer instanceof RefusedByServer;
         on.problems()
                 .report(
@@ -125,7 +189,15 @@ final class ServerLook {
                                 ? List.of()
                                 : List.of("PostgreSQL runs, and does not say how it is: "
                                         + refusal.get().getMessage() + "; the server's log says more"));
-        return !silent.equals(Optional.of(postmaster));
+        return !sessions.hasSessionHung();
+    }
+
+    /** Returns what is known when the observation itself has not finished in time, for example because it waits for a saturated disk. */
+    ServerObservation late(Optional<ServerObservation> last) {
+        return slow.known()
+                .filter(known -> !own.areLeftAlone() && slow.excusesQuery(ANSWER_LIMIT, writes.isWalWaiting()))
+                .map(known -> DirectoryFacts.of(last.orElse(known)).stale(known, known.admitsClients()))
+                .orElseGet(() -> silent(last));
     }
 
     /**
@@ -151,38 +223,39 @@ final class ServerLook {
     }
 
     /** The kept sessions may be those of a server that has been restarted since. */
-    private ServerObservation askAgainIfGone(DirectoryFacts facts, long postmaster, Deadline deadline)
-            throws SQLException {
+    private Optional<Answer> askAgainIfGone(long postmaster, long generation, Deadline deadline)
+            throws SQLException, InterruptedException {
         try {
-            return ask(facts, postmaster, deadline);
+            return sessions.ask(postmaster, generation, deadline);
         } catch (SQLException e) {
-            sessions.closeOrdinary();
             if (deadline.hasPassed() || StartPhase.isRefusalOfStart(e) || e instanceof RefusedByServer) {
                 throw e;
             }
-            return ask(facts, postmaster, deadline);
+            return sessions.ask(postmaster, generation, deadline);
         }
     }
 
-    private ServerObservation ask(DirectoryFacts facts, long postmaster, Deadline deadline) throws SQLException {
-        SessionLook look = look(postmaster, deadline);
-        Optional<WalPosition> position;
-        boolean writesHang = false;
+    private ServerObservation record(DirectoryFacts facts, long postmaster, Answer answer) {
+        ServerObservation seen = observation(facts, postmaster, answer);
+        slow.answered(seen);
+        generationOfRole = answer.generation();
+        on.problems().report(TOPIC, List.of());
+        return seen;
+    }
+
+    private ServerObservation observation(DirectoryFacts facts, long postmaster, Answer answer) {
+        SessionLook look = answer.look();
         if (look.isInRecovery()) {
             writes.forget();
-            position = Optional.of(endOfStandby(deadline));
-        } else {
-            sessions.closeReplication();
-            position = look.primaryPosition();
-            writesHang = doWritesHang(look, postmaster);
         }
+        boolean writesHang = doWritesHang(look, postmaster);
         return new ServerObservation(
                 facts.dataDirectory(),
                 look.isInRecovery() ? ServerProcess.IN_RECOVERY : ServerProcess.PRIMARY,
                 Optional.of(postmaster),
                 facts.systemIdentifier(),
                 facts.incarnation(),
-                position,
+                answer.position(),
                 look.replayLsn(),
                 look.receiver(),
                 look.isLocalReplayFinished(),
@@ -194,20 +267,6 @@ final class ServerLook {
                 look.admitsClients(),
                 writesHang,
                 facts.version());
-    }
-
-    private SessionLook look(long postmaster, Deadline deadline) throws SQLException {
-        try {
-            return SessionLook.of(sessions.ordinary(postmaster, deadline));
-        } finally {
-            sessions.looked();
-        }
-    }
-
-    private WalPosition endOfStandby(Deadline deadline) throws SQLException {
-        try (ServerSession session = sessions.replication(deadline)) {
-            return StandbyPosition.of(session);
-        }
     }
 
     private boolean doWritesHang(SessionLook look, long postmaster) {

@@ -1,9 +1,11 @@
 package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.ServerLog;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.progress.RecoveryWatch;
 import io.quorate.agent.postgres.rejoin.KeptReport;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,16 +36,19 @@ final class ServerObserver implements AutoCloseable {
     private static final Duration KEPT_CHECK = Duration.ofSeconds(10);
 
     private final ServerLook look;
+    private final RecoveryWatch recovery;
     private final ServerLog serverLog;
     private final KeptReport kept;
     private final StreamingComplaint complaint;
     private Deadline nextLogCheck = Deadline.in(LOG_CHECK);
     private Deadline nextKeptCheck = Deadline.in(Duration.ZERO);
     private final ExecutorService worker;
+    private final AtomicLong generation = new AtomicLong();
     private volatile Optional<ServerObservation> last = Optional.empty();
 
     ServerObserver(ServerContext on, OwnData own) {
         this.look = new ServerLook(on, own);
+        this.recovery = new RecoveryWatch(on);
         this.serverLog = new ServerLog(on.files());
         this.kept = KeptReport.of(on);
         this.complaint = new StreamingComplaint(serverLog, on.problems(), StreamingComplaint.INTERVAL);
@@ -53,7 +59,24 @@ final class ServerObserver implements AutoCloseable {
         });
     }
 
+    /** See {@link io.quorate.agent.postgres.PostgresServer#observe}. */
     ServerObservation observe() {
+        generation.incrementAndGet();
+        return poll();
+    }
+
+    /** See {@link io.quorate.agent.postgres.PostgresServer#poll}. */
+    ServerObservation poll() {
+        ServerObservation seen = awaitLook();
+        recovery.observe(seen.process() == ServerProcess.STARTING);
+        return seen;
+    }
+
+    boolean isRecoveryAdvancing() {
+        return recovery.isAdvancing();
+    }
+
+    private ServerObservation awaitLook() {
         Future<ServerObservation> answer;
         try {
             answer = worker.submit(this::look);
@@ -66,7 +89,7 @@ final class ServerObserver implements AutoCloseable {
             last = Optional.of(seen);
             return seen;
         } catch (TimeoutException e) {
-            return look.silent(last);
+            return look.late(last);
         } catch (ExecutionException e) {
             LOG.atError().setCause(e.getCause()).log("looking at the server failed");
             return look.silent(last);
@@ -88,7 +111,7 @@ final class ServerObserver implements AutoCloseable {
             nextKeptCheck = Deadline.in(KEPT_CHECK);
             kept.refresh();
         }
-        ServerObservation seen = look.take();
+        ServerObservation seen = look.take(generation.get());
         complaint.look(seen);
         return seen;
     }

@@ -38,6 +38,13 @@ final class WriteProgress {
         }
     }
 
+    /** Returns how long WAL has been waiting while the flush position has not advanced; nothing if no WAL is waiting. */
+    Optional<Duration> waitingFor(long now) {
+        return waitsSince.stream()
+                .mapToObj(since -> Duration.ofNanos(now - since))
+                .findFirst();
+    }
+
     boolean isProbeDue(long now) {
         return isOlderThan(SUSPICIOUS, waitsSince, now)
                 && (lastProbe.isEmpty() || isOlderThan(BETWEEN_PROBES, lastProbe, now));

@@ -34,13 +34,16 @@ final class WriteWatch {
     private static final Lsn LATER = new Lsn(1);
 
     private final ServerContext on;
+    private final SlowServer slow;
     private WriteProgress progress = new WriteProgress();
     private Optional<WriteProgress> probed = Optional.empty();
     private long watched;
     private boolean isStuck;
+    private volatile boolean isWalWaiting;
 
-    WriteWatch(ServerContext on) {
+    WriteWatch(ServerContext on, SlowServer slow) {
         this.on = on;
+        this.slow = slow;
     }
 
     /** What a look has shown of a primary; true when its writes hang. */
@@ -55,8 +58,27 @@ final class WriteWatch {
             progress.probing(now);
             startProbe();
         }
-        tell(progress.isStuck(now), flushed);
+        isWalWaiting = progress.waitingFor(now).isPresent();
+        tell(hangs(now), flushed);
         return isStuck;
+    }
+
+    /**
+     * Samples the server from the first suspicion on, because progress shows only in successive samples. Once the writes count as hung, only a
+     * flush ends that.
+     */
+    private boolean hangs(long now) {
+        boolean isOverdue = progress.isStuck(now);
+        boolean isExcused = progress.waitingFor(now)
+                .filter(waited -> !isStuck && waited.compareTo(WriteProgress.SUSPICIOUS) >= 0)
+                .filter(waited -> slow.excusesFlush(waited, isOverdue))
+                .isPresent();
+        return isOverdue && !isExcused;
+    }
+
+    /** Returns whether the latest answer showed WAL that had not been flushed. */
+    boolean isWalWaiting() {
+        return isWalWaiting;
     }
 
     /** The same of a primary that shows nothing: as if some of its WAL waited all the time. */
@@ -69,6 +91,7 @@ final class WriteWatch {
         progress = new WriteProgress();
         probed = Optional.empty();
         isStuck = false;
+        isWalWaiting = false;
     }
 
     private void tell(boolean stuck, Lsn flushed) {

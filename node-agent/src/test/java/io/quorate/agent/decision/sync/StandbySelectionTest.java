@@ -40,7 +40,7 @@ class StandbySelectionTest {
     @Test
     void who_could_not_be_relied_on_in_an_election_counts_only_where_there_are_too_few_others() {
         SeenStandby mute = new SeenStandby(
-                C, LIFE, true, false, false, false, Duration.ZERO, Duration.ZERO, StandbySelection.PROBATION);
+                C, LIFE, true, false, false, false, Duration.ZERO, Duration.ZERO, StandbySelection.PROBATION, false);
         assertThat(StandbySelection.standing(List.of(absent(B, Duration.ZERO), mute), 1))
                 .containsOnlyKeys(B);
         assertThat(StandbySelection.standing(List.of(absent(B, Duration.ZERO), mute), 2))
@@ -49,9 +49,26 @@ class StandbySelectionTest {
     }
 
     @Test
+    void a_standby_that_waits_for_an_overloaded_primary_stays_for_longer_but_not_indefinitely() {
+        Duration limit = StandbySelection.LONGEST_WAIT_FOR_SLOW_PRIMARY;
+        Duration within = limit.minusSeconds(1);
+
+        assertThat(StandbySelection.standing(
+                        List.of(waiting(B, within, Duration.ZERO), waiting(C, Duration.ZERO, within)), 1))
+                .containsOnlyKeys(B, C);
+        assertThat(StandbySelection.standing(
+                        List.of(waiting(B, limit, Duration.ZERO), waiting(C, Duration.ZERO, limit)), 1))
+                .isEmpty();
+    }
+
+    private static SeenStandby waiting(NodeId node, Duration absent, Duration stalled) {
+        return new SeenStandby(node, LIFE, true, false, true, false, absent, stalled, Duration.ZERO, true);
+    }
+
+    @Test
     void who_must_clone_or_rewind_leaves_at_once() {
         SeenStandby leaving = new SeenStandby(
-                B, LIFE, true, true, true, true, Duration.ZERO, Duration.ZERO, StandbySelection.PROBATION);
+                B, LIFE, true, true, true, true, Duration.ZERO, Duration.ZERO, StandbySelection.PROBATION, false);
         assertThat(StandbySelection.standing(List.of(leaving), 1)).isEmpty();
         assertThat(StandbySelection.gathering(List.of(leaving), Set.of(B), 1, Duration.ZERO))
                 .hasValueSatisfying(wish -> assertThat(wish).isEmpty());
@@ -88,15 +105,15 @@ class StandbySelectionTest {
     }
 
     private static SeenStandby absent(NodeId node, Duration since) {
-        return new SeenStandby(node, LIFE, true, false, true, false, since, Duration.ZERO, Duration.ZERO);
+        return new SeenStandby(node, LIFE, true, false, true, false, since, Duration.ZERO, Duration.ZERO, false);
     }
 
     private static SeenStandby stalled(NodeId node, Duration since) {
-        return new SeenStandby(node, LIFE, true, false, true, false, Duration.ZERO, since, Duration.ZERO);
+        return new SeenStandby(node, LIFE, true, false, true, false, Duration.ZERO, since, Duration.ZERO, false);
     }
 
     private static SeenStandby newcomer(NodeId node, Duration caughtUp) {
-        return new SeenStandby(node, LIFE, false, false, true, false, Duration.ZERO, Duration.ZERO, caughtUp);
+        return new SeenStandby(node, LIFE, false, false, true, false, Duration.ZERO, Duration.ZERO, caughtUp, false);
     }
 
     private static SeenStandby catchingUp(NodeId node) {
@@ -104,6 +121,6 @@ class StandbySelectionTest {
     }
 
     private static SeenStandby confirmed(NodeId node) {
-        return new SeenStandby(node, LIFE, false, false, true, true, Duration.ZERO, Duration.ZERO, SHORT);
+        return new SeenStandby(node, LIFE, false, false, true, true, Duration.ZERO, Duration.ZERO, SHORT, false);
     }
 }

@@ -6,6 +6,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.ReservedSpace;
+import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.process.DurableFiles;
@@ -178,10 +179,16 @@ public final class TestServers implements AutoCloseable {
     /** What the server shows when it answers: on a busy machine not every look ends in time. */
     public static ServerObservation look(PostgresServer server) {
         ServerObservation seen = server.observe();
-        for (int i = 0; seen.process() == ServerProcess.UNRESPONSIVE && i < MOST_LOOKS; i++) {
+        for (int i = 0; isLate(seen) && i < MOST_LOOKS; i++) {
             seen = server.observe();
         }
         return seen;
+    }
+
+    private static boolean isLate(ServerObservation seen) {
+        return seen.process() == ServerProcess.UNRESPONSIVE
+                || seen.process() == ServerProcess.SLOW_PRIMARY
+                || seen.process() == ServerProcess.SLOW_STANDBY;
     }
 
     /** Waits until it holds, up to a minute; then fails with the description and the servers' logs. */
@@ -247,7 +254,8 @@ public final class TestServers implements AutoCloseable {
                 "appdb",
                 1L << 30,
                 new ReservedSpace(home, 1L << 20),
-                isEncrypted ? Optional.of(makeCertificate(home, node)) : Optional.empty());
+                isEncrypted ? Optional.of(makeCertificate(home, node)) : Optional.empty(),
+                ResponseTimeouts.DEFAULT);
     }
 
     private static Path makeCertificate(Path home, String node) throws IOException {

@@ -1,0 +1,75 @@
+package io.quorate.agent.postgres.health;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Determines whether a block device completes writes. When a flush waits in the device's queue behind a checkpoint, no process of the server
+ * does anything, and only the device shows that the queue moves (Linux, Documentation/block/stat.rst). Not thread-safe.
+ */
+final class DiskWrites {
+    /** A saturated device is faster than this, and the logs that others write to the same device are slower. */
+    private static final long MIN_BYTES_PER_SECOND = 512 << 10;
+
+    /** A saturated device writes continuously. A single burst of writes by another program does not count. */
+    private static final int INTERVALS = 2;
+
+    private static final Duration MIN_INTERVAL = Duration.ofMillis(400);
+    private static final Duration MAX_INTERVAL = Duration.ofSeconds(5);
+    private static final int SECTORS_WRITTEN = 6;
+    private static final int SECTOR_BYTES = 512;
+
+    private final Path statistics;
+    private OptionalLong sectors = OptionalLong.empty();
+    private long sampledAt;
+    private int busyIntervals;
+
+    DiskWrites(Path statistics) {
+        this.statistics = statistics;
+    }
+
+    /** Returns nothing if the directory is not directly on a block device, as with NFS, ZFS and Btrfs. */
+    static Optional<DiskWrites> of(Path directory) {
+        try {
+            long device = (Long) Files.getAttribute(directory, "unix:dev");
+            // The encoding of makedev(3).
+            long major = ((device >>> 8) & 0xfff) | ((device >>> 32) & 0xfffff000L);
+            long minor = (device & 0xff) | ((device >>> 12) & 0xffffff00L);
+            return Optional.of(Path.of("/sys/dev/block", major + ":" + minor, "stat"))
+                    .filter(Files::isReadable)
+                    .map(DiskWrites::new);
+        } catch (IOException unknown) {
+            return Optional.empty();
+        }
+    }
+
+    boolean isWriting(long now) {
+        long elapsed = now - sampledAt;
+        if (sectors.isEmpty() || elapsed >= MIN_INTERVAL.toNanos()) {
+            OptionalLong current = read();
+            boolean isBusy = sectors.isPresent()
+                    && current.isPresent()
+                    && elapsed <= MAX_INTERVAL.toNanos()
+                    && (current.getAsLong() - sectors.getAsLong()) * 1e9 * SECTOR_BYTES / elapsed
+                            >= MIN_BYTES_PER_SECOND;
+            busyIntervals = isBusy ? busyIntervals + 1 : 0;
+            sectors = current;
+            sampledAt = now;
+        }
+        return busyIntervals >= INTERVALS;
+    }
+
+    /** Returns nothing if the device has disappeared. */
+    private OptionalLong read() {
+        try {
+            return OptionalLong.of(
+                    Long.parseLong(Files.readString(statistics).strip().split("\\s+", -1)[SECTORS_WRITTEN]));
+        } catch (IOException gone) {
+            return OptionalLong.empty();
+        }
+    }
+}

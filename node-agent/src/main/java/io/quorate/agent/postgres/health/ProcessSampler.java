@@ -1,0 +1,160 @@
+package io.quorate.agent.postgres.health;
+
+import io.quorate.agent.postgres.health.Activity.Processes;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringTokenizer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Samples a postmaster and its children in {@code /proc} (proc(5)). A sample reads one file for each process. The interval between samples grows
+ * with the number of processes, so that the share of a processor that sampling takes stays the same. Not thread-safe.
+ */
+final class ProcessSampler {
+    private static final Duration MIN_INTERVAL = Duration.ofMillis(400);
+    private static final Duration INTERVAL_PER_PROCESS = Duration.ofNanos(400_000);
+
+    /** An older sample belongs to an earlier incident, and says nothing about the time since. */
+    private static final Duration MAX_AGE = Duration.ofSeconds(5);
+
+    /** The kernel lists the children in the order of their start, so the checkpointer and the WAL writer are among the first. */
+    private static final int BACKGROUND_PROCESSES = 16;
+
+    private static final long TICK_NANOS = 10_000_000;
+
+    /** The agent's own queries use less CPU time and write less than this, so they never count as progress. */
+    private static final double MIN_CPU_SHARE = 0.1;
+
+    private static final long MIN_BYTES_PER_SECOND = 128 << 10;
+
+    /** Positions in {@code stat}, counted from the state. */
+    private static final int MAJOR_FAULTS = 9;
+
+    private static final int USER_TICKS = 11;
+    private static final int SYSTEM_TICKS = 12;
+
+    private final long postmaster;
+    private Map<Long, Sample> previous = Map.of();
+    private Processes summary = Processes.IDLE;
+    private long sampledAt;
+    private Duration interval = Duration.ZERO;
+
+    ProcessSampler(long postmaster) {
+        this.postmaster = postmaster;
+    }
+
+    /** Returns the latest summary, after taking a new sample if one is due. */
+    Processes sample(long now) {
+        long elapsed = now - sampledAt;
+        if (!previous.isEmpty() && elapsed < interval.toNanos()) {
+            return summary;
+        }
+        if (elapsed > interval.plus(MAX_AGE).toNanos()) {
+            previous = Map.of();
+        }
+        Map<Long, Sample> current = new HashMap<>();
+        for (long pid : processes()) {
+            read(pid, current.size() < BACKGROUND_PROCESSES, now).ifPresent(sample -> current.put(pid, sample));
+        }
+        summary = summarize(current, elapsed, now);
+        // Rates need two samples, so the second one follows soon.
+        interval = MIN_INTERVAL.plus(INTERVAL_PER_PROCESS.multipliedBy(previous.size()));
+        previous = current;
+        sampledAt = now;
+        return summary;
+    }
+
+    private Processes summarize(Map<Long, Sample> current, long elapsed, long now) {
+        long ticks = 0;
+        long written = 0;
+        long blocked = 0;
+        boolean isStarved = false;
+        for (Map.Entry<Long, Sample> entry : current.entrySet()) {
+            Sample sample = entry.getValue();
+            Sample before = previous.get(entry.getKey());
+            if (before != null) {
+                long used = sample.ticks() - before.ticks();
+                ticks += used;
+                written += before.written() > 0 ? Math.max(0, sample.written() - before.written()) : 0;
+                isStarved |= sample.state() == 'R' && before.state() == 'R' && !isNoticeable(used, elapsed);
+                blocked = Math.max(blocked, now - sample.blockedSince());
+            }
+        }
+        return new Processes(
+                isAnyIn(current, "R") || isNoticeable(ticks, elapsed),
+                isStarved,
+                written > 0 && written * 1e9 / elapsed >= MIN_BYTES_PER_SECOND,
+                isAnyIn(current, "Tt"),
+                isAnyIn(current, "D"),
+                Duration.ofNanos(blocked));
+    }
+
+    private static boolean isNoticeable(long ticks, long elapsed) {
+        return ticks > 0 && ticks * TICK_NANOS >= elapsed * MIN_CPU_SHARE;
+    }
+
+    private static boolean isAnyIn(Map<Long, Sample> samples, String states) {
+        return samples.values().stream().anyMatch(sample -> states.indexOf(sample.state()) >= 0);
+    }
+
+    private List<Long> processes() {
+        List<Long> pids = new ArrayList<>(List.of(postmaster));
+        Optional<String> children = file(postmaster, "task/" + postmaster + "/children");
+        if (children.isPresent()) {
+            for (StringTokenizer words = new StringTokenizer(children.get()); words.hasMoreTokens(); ) {
+                pids.add(Long.parseLong(words.nextToken()));
+            }
+        } else {
+            // The kernel was built without CONFIG_PROC_CHILDREN. This reads all of /proc.
+            Stream<ProcessHandle> found = ProcessHandle.of(postmaster).stream().flatMap(ProcessHandle::children);
+            found.forEach(child -> pids.add(child.pid()));
+        }
+        return pids;
+    }
+
+    private Optional<Sample> read(long pid, boolean isBackground, long now) {
+        return file(pid, "stat").filter(stat -> !stat.isEmpty()).map(stat -> {
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", SYSTEM_TICKS + 2);
+            char state = fields[0].charAt(0);
+            long ticks = Long.parseLong(fields[USER_TICKS]) + Long.parseLong(fields[SYSTEM_TICKS]);
+            String io = isBackground || state == 'D' ? file(pid, "io").orElse("") : "";
+            long written = counter(io, "wchar:");
+            long work = ticks + Long.parseLong(fields[MAJOR_FAULTS]) + counter(io, "rchar:") + written;
+            return new Sample(state, ticks, written, work, blockedSince(previous.get(pid), state, work, now));
+        });
+    }
+
+    private static long blockedSince(@Nullable Sample before, char state, long work, long now) {
+        boolean isStillBlocked = before != null && state == 'D' && before.state() == 'D' && before.work() == work;
+        return before != null && isStillBlocked ? before.blockedSince() : now;
+    }
+
+    private static long counter(String io, String label) {
+        int start = io.indexOf(label);
+        return start < 0
+                ? 0
+                : Long.parseLong(io.substring(start + label.length(), io.indexOf('\n', start))
+                        .strip());
+    }
+
+    /** Returns nothing if the process has exited or the file is not available. Such a process contributes no evidence. */
+    private static Optional<String> file(long pid, String name) {
+        try (InputStream in = new FileInputStream("/proc/" + pid + "/" + name)) {
+            return Optional.of(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1));
+        } catch (IOException unavailable) {
+            return Optional.empty();
+        }
+    }
+
+    /** @param work a sum of counters that changes whenever the process computes, reads, writes or swaps in a page */
+    private record Sample(char state, long ticks, long written, long work, long blockedSince) {}
+}

@@ -1,0 +1,97 @@
+package io.quorate.agent.postgres.health;
+
+import io.quorate.agent.postgres.ResponseTimeouts;
+import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.health.Activity.Processes;
+import io.quorate.agent.postgres.health.Activity.State;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+
+/**
+ * Decides whether a server that is late is slow or hangs. It samples the server only when it is asked, so a server that answers in time costs
+ * nothing. An instance belongs to one postmaster. Thread-safe.
+ */
+public final class ServerProgress {
+    /** How long a disk may complete no write, in addition to {@link ResponseTimeouts#grace}. */
+    private static final Duration DISK_STALL = Duration.ofSeconds(4);
+
+    /** Sampling begins only after the server is late, so a stall is observed for less time than it has lasted. */
+    private static final Duration OBSERVED_DISK_STALL = Duration.ofSeconds(2);
+
+    private final ResponseTimeouts timeouts;
+    private final LongFunction<Activity> sampler;
+    private final LongSupplier nanoTime;
+    private OptionalLong lastProgress = OptionalLong.empty();
+    private OptionalLong lastDiskWrite = OptionalLong.empty();
+    private OptionalLong lastFlushProgress = OptionalLong.empty();
+
+    public ServerProgress(long postmaster, ServerFiles files, ResponseTimeouts timeouts) {
+        this(timeouts, new ActivitySampler(postmaster, files), System::nanoTime);
+    }
+
+    ServerProgress(ResponseTimeouts timeouts, LongFunction<Activity> sampler, LongSupplier nanoTime) {
+        this.timeouts = timeouts;
+        this.sampler = sampler;
+        this.nanoTime = nanoTime;
+    }
+
+    /**
+     * Returns whether a server that has not answered a query or a connection attempt is merely slow. Busy backends count neither for a stopped
+     * postmaster nor for a disk that completes no writes.
+     *
+     * @param waited how long the answer has been outstanding
+     * @param isWalWaiting the latest answer showed WAL that had not been flushed
+     */
+    public synchronized boolean excusesLateAnswer(Duration waited, boolean isWalWaiting) {
+        long now = nanoTime.getAsLong();
+        Activity activity = sampler.apply(now);
+        Processes processes = activity.processes();
+        if (activity.isWalDiskWriting() || activity.isDataDiskWriting()) {
+            lastDiskWrite = OptionalLong.of(now);
+        }
+        Duration stalled = since(lastDiskWrite, now, processes.blockedFor());
+        boolean isDiskHung = (exceeds(stalled, OBSERVED_DISK_STALL) && exceeds(waited, DISK_STALL))
+                || (exceeds(stalled, DISK_STALL) && isWalWaiting);
+        if (isDiskHung || activity.postmaster() == State.NOT_FOUND || isOverdue(waited)) {
+            return false;
+        }
+        if (activity.postmaster() == State.ALIVE
+                && (processes.isComputing() || processes.isWriting() || processes.isWaitingForDisk())) {
+            lastProgress = OptionalLong.of(now);
+            return true;
+        }
+        return !exceeds(since(lastProgress, now, waited), Duration.ZERO);
+    }
+
+    /**
+     * Returns whether a primary whose WAL has not been flushed is merely slow: the flush waits for a disk that completes other writes, or no
+     * process is blocked and the process that has to flush may be waiting for a processor.
+     *
+     * @param waited how long the flush position has not advanced although WAL was waiting
+     */
+    public synchronized boolean excusesLateFlush(Duration waited) {
+        long now = nanoTime.getAsLong();
+        Activity activity = sampler.apply(now);
+        Processes processes = activity.processes();
+        boolean isQueued = processes.isWaitingForDisk() && activity.isWalDiskWriting();
+        boolean isStarved = processes.isStarved() && processes.blockedFor().isZero();
+        if ((isQueued || isStarved) && !processes.isAnyStopped()) {
+            lastFlushProgress = OptionalLong.of(now);
+        }
+        return !isOverdue(waited) && !exceeds(since(lastFlushProgress, now, waited), DISK_STALL);
+    }
+
+    private boolean isOverdue(Duration waited) {
+        return waited.compareTo(timeouts.longestWait()) >= 0;
+    }
+
+    private boolean exceeds(Duration time, Duration limit) {
+        return time.compareTo(limit.plus(timeouts.grace())) >= 0;
+    }
+
+    private static Duration since(OptionalLong moment, long now, Duration atMost) {
+        return moment.isEmpty() ? atMost : Duration.ofNanos(Math.min(now - moment.getAsLong(), atMost.toNanos()));
+    }
+}

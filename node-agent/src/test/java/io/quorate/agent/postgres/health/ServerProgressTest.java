@@ -1,0 +1,119 @@
+package io.quorate.agent.postgres.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.postgres.ResponseTimeouts;
+import io.quorate.agent.postgres.health.Activity.Processes;
+import io.quorate.agent.postgres.health.Activity.State;
+import java.time.Duration;
+import java.util.function.BiPredicate;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+
+/** Each case returns the number of seconds after which a late server no longer counts as slow. */
+class ServerProgressTest {
+    private static final int OVERLOAD = 300;
+    private static final ResponseTimeouts PATIENT = new ResponseTimeouts(Duration.ofSeconds(20), Duration.ofMinutes(5));
+    private static final Processes COMPUTING = new Processes(true, false, false, false, false, Duration.ZERO);
+    private static final Processes STARVED = new Processes(true, true, false, false, false, Duration.ZERO);
+
+    private ResponseTimeouts timeouts = ResponseTimeouts.DEFAULT;
+    private int second;
+
+    @Test
+    void a_server_that_computes_or_writes_is_slow_until_the_overload_timeout() {
+        Processes writing = new Processes(false, false, true, false, false, Duration.ZERO);
+
+        assertThat(answer(at -> alive(COMPUTING))).isEqualTo(OVERLOAD);
+        assertThat(answer(at -> alive(writing))).isEqualTo(OVERLOAD);
+    }
+
+    @Test
+    void a_server_without_progress_is_not_excused() {
+        assertThat(answer(at -> alive(Processes.IDLE))).isEqualTo(1);
+        assertThat(answer(at -> alive(at < 40 ? STARVED : Processes.IDLE))).isEqualTo(40);
+    }
+
+    @Test
+    void busy_backends_do_not_excuse_a_postmaster_that_is_stopped_or_gone() {
+        assertThat(answer(at -> new Activity(State.STOPPED, STARVED, true, true)))
+                .isEqualTo(1);
+        assertThat(answer(at -> new Activity(State.NOT_FOUND, STARVED, true, true)))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void busy_backends_do_not_excuse_a_disk_that_completes_no_writes() {
+        assertThat(answer(at -> alive(blocked(at)))).isEqualTo(4);
+        assertThat(flush(at -> alive(blocked(at)))).isEqualTo(4);
+    }
+
+    @Test
+    void a_disk_that_completes_other_writes_is_slow() {
+        assertThat(answer(at -> new Activity(State.ALIVE, blocked(at), false, true)))
+                .isEqualTo(OVERLOAD);
+        assertThat(flush(at -> new Activity(State.ALIVE, blocked(at), true, false)))
+                .isEqualTo(OVERLOAD);
+    }
+
+    @Test
+    void a_flush_is_excused_neither_by_another_disk_nor_by_writes_that_no_process_waits_for() {
+        assertThat(flush(at -> new Activity(State.ALIVE, blocked(at), false, true)))
+                .isEqualTo(4);
+        assertThat(flush(at -> new Activity(State.ALIVE, Processes.IDLE, true, true)))
+                .isEqualTo(4);
+    }
+
+    @Test
+    void a_flush_is_excused_by_a_shortage_of_processors_but_not_by_mere_computation() {
+        Processes withStopped = new Processes(true, true, false, true, false, Duration.ZERO);
+
+        assertThat(flush(at -> alive(STARVED))).isEqualTo(OVERLOAD);
+        assertThat(flush(at -> alive(COMPUTING))).isEqualTo(4);
+        assertThat(flush(at -> alive(withStopped))).isEqualTo(4);
+    }
+
+    @Test
+    void a_longer_unresponsive_timeout_tolerates_a_longer_stall() {
+        timeouts = PATIENT;
+
+        assertThat(answer(at -> alive(Processes.IDLE))).isEqualTo(15);
+        assertThat(answer(at -> new Activity(State.STOPPED, STARVED, false, false)))
+                .isEqualTo(15);
+        assertThat(answer(at -> alive(blocked(at)))).isEqualTo(19);
+        assertThat(flush(at -> alive(blocked(at)))).isEqualTo(19);
+    }
+
+    @Test
+    void progress_never_shortens_the_wait() {
+        timeouts = new ResponseTimeouts(Duration.ofSeconds(60), Duration.ofSeconds(10));
+
+        assertThat(answer(at -> alive(COMPUTING))).isEqualTo(60);
+    }
+
+    private static Activity alive(Processes processes) {
+        return new Activity(State.ALIVE, processes, false, false);
+    }
+
+    private static Processes blocked(int seconds) {
+        return new Processes(true, true, false, false, true, Duration.ofSeconds(seconds));
+    }
+
+    private int answer(IntFunction<Activity> activity) {
+        return secondsExcused(activity, (progress, waited) -> progress.excusesLateAnswer(waited, false));
+    }
+
+    private int flush(IntFunction<Activity> activity) {
+        return secondsExcused(activity, ServerProgress::excusesLateFlush);
+    }
+
+    private int secondsExcused(IntFunction<Activity> activity, BiPredicate<ServerProgress, Duration> isExcused) {
+        ServerProgress progress =
+                new ServerProgress(timeouts, now -> activity.apply(second), () -> second * 1_000_000_000L);
+        second = 1;
+        while (second < 2 * OVERLOAD && isExcused.test(progress, Duration.ofSeconds(second))) {
+            second++;
+        }
+        return second;
+    }
+}
