@@ -265,7 +265,8 @@ end_postgres() {
         # A bash that would have to fork in order to wait continues at once.
         case $((${now:-0} - ${scan_start:-0})) in
             0 | 1) scan_pause=0.01 ;;
-            *) scan_pause=0.2 ;;
+            ?) scan_pause=0.2 ;;
+            *) scan_pause=0.5 ;;
         esac
         [ -n "$is_bash_all" ] && [ -z "$can_wait" ] || rest "$scan_pause"
     done

@@ -39,7 +39,7 @@ public final class DataDirectoryProcesses implements ServerProcesses {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectoryProcesses.class);
     private static final Path PROC = Path.of("/proc");
     private static final long RESCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Path dataDirectory;
     private final LastServer last;

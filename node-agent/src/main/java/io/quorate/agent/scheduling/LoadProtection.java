@@ -141,7 +141,9 @@ public final class LoadProtection {
         return placementOf(pid).against(placementOf(postmaster));
     }
 
+    /** The kernel shows an exiting process in the root group. The second read fails for such a process, so it must come last. */
     private Placement placementOf(long pid) throws IOException {
-        return new Placement(SchedulingClass.of(pid), groups.schedulingGroupOf(pid));
+        Optional<Path> group = groups.schedulingGroupOf(pid);
+        return new Placement(SchedulingClass.of(pid), group);
     }
 }
