@@ -256,6 +256,11 @@
                 </data>
                 <data>
                   <type>file</type>
+                  <src>src/main/systemd/10-quorate.conf</src>
+                  <dst>/lib/systemd/system/system.slice.d/10-quorate.conf</dst>
+                </data>
+                <data>
+                  <type>file</type>
                   <src>src/main/deb/copyright</src>
                   <dst>/usr/share/doc/quorate-agent/copyright</dst>
                 </data>

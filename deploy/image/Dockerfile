@@ -28,6 +28,7 @@ COPY quorate-agent.yaml witness.yaml /etc/quorate/
 ENV PATH=/opt/quorate/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     LANG=C.UTF-8 \
     PGDATA=/var/lib/quorate/postgres/data \
+    AGENT_LOAD_PROTECTION=realtime,nice \
     QUORATE_CONFIG=/etc/quorate/quorate-agent.yaml \
     CLUSTERCTL_ENDPOINTS=127.0.0.1:7401
 

@@ -3,6 +3,9 @@
 # and its command line is the one expected, because it is a guard of the node's lease, or because it is a PostgreSQL process in the
 # node's data directory.
 
+# shellcheck source=deploy/local/control-group.sh
+. "$(dirname "${BASH_SOURCE[0]}")/control-group.sh"
+
 # How many seconds what was killed may take to be gone.
 longest_end=30
 
@@ -165,9 +168,14 @@ start_supervisor() {
     local home settings
     home=$(node_directory "$1")
     mapfile -d '' -t settings < <(agent_environment)
-    as_owner env -i "$(mark "$1")" PATH=/usr/local/bin:/usr/bin:/bin HOME="$(owner_home)" LANG=C.UTF-8 JAVA_HOME="$java_home" \
-        "${settings[@]}" \
-        setsid --fork "$dir/supervise" "$home" </dev/null >/dev/null 2>&1 9>&-
+    (
+        if enter_control_group "$1"; then
+            settings+=(AGENT_LOAD_PROTECTION=cgroup)
+        fi
+        as_owner env -i "$(mark "$1")" PATH=/usr/local/bin:/usr/bin:/bin HOME="$(owner_home)" LANG=C.UTF-8 JAVA_HOME="$java_home" \
+            "${settings[@]}" \
+            setsid --fork "$dir/supervise" "$home" </dev/null >/dev/null 2>&1 9>&-
+    )
 }
 
 # Brings the node's agent up, whatever keeps it down, and says what it did. Does not wait for it.

@@ -26,6 +26,7 @@ stop_cluster() {
     for node in $(node_names); do
         stop_guard "$node"
         kill_all "$node"
+        remove_control_group "$node"
     done
     say "stopped the cluster in $dir"
 }
@@ -45,6 +46,7 @@ discard_cluster() {
     for node in $(node_names); do
         wait_until_none "$discard_seconds" server_pid "$node" || true
         kill_all "$node"
+        remove_control_group "$node"
         release_segment "$node"
     done
     say "ended the cluster in $dir"

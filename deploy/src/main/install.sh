@@ -9,6 +9,7 @@ set -euo pipefail
 home=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 unit=/etc/systemd/system/quorate-agent.service
 places=/etc/tmpfiles.d/quorate-agent.conf
+slice=/etc/systemd/system/system.slice.d/10-quorate.conf
 mark="# Written by install.sh of Quorate, and replaced by it."
 root=''
 
@@ -48,7 +49,7 @@ check() {
     # systemd runs a part of it as root.
     foreign=$(find "$home" \( ! -user 0 -o -perm /022 ! -type l \) -print -quit)
     [[ -z $foreign ]] || die "others than root can change $foreign: chown -R root:root $home && chmod -R go-w $home"
-    for file in "$unit" "$places"; do
+    for file in "$unit" "$places" "$slice"; do
         [[ ! -e $root$file ]] || grep -qxF "$mark" "$root$file" || die "$root$file is there, and somebody else's: move it away"
     done
     for file in quorate-agent clusterctl; do
@@ -93,6 +94,7 @@ make_link /usr/local/share/bash-completion/completions/clusterctl "$home/share/b
 make_directory /etc/quorate
 make_directory /var/lib/quorate
 write_file "$places" "$home/share/systemd/quorate-agent.conf"
+write_file "$slice" "$home/share/systemd/10-quorate.conf"
 write_file "$unit" "$home/share/systemd/quorate-agent.service"
 if [[ -z $root ]]; then
     systemd-tmpfiles --create "$places"

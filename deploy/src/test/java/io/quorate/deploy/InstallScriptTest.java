@@ -39,7 +39,7 @@ class InstallScriptTest {
         for (String file : List.of("install.sh", "bin/quorate-agent", "bin/clusterctl", "libexec/find-java.sh")) {
             copy(file, home.resolve(file));
         }
-        for (String file : List.of("quorate-agent.service", "quorate-agent.conf")) {
+        for (String file : List.of("quorate-agent.service", "quorate-agent.conf", "10-quorate.conf")) {
             copy("systemd/" + file, home.resolve("share/systemd").resolve(file));
         }
         return home;
@@ -72,6 +72,9 @@ class InstallScriptTest {
                 .content()
                 .contains("\nExecStart=" + home + "/bin/quorate-agent run\n", " " + home + "/libexec/stop-unit\n")
                 .doesNotContain("/usr/lib/quorate");
+        assertThat(system.resolve("etc/systemd/system/system.slice.d/10-quorate.conf"))
+                .content()
+                .contains("\nMemoryMin=");
         Path secrets = system.resolve("etc/quorate");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(secrets)))
                 .isEqualTo("rwxr-x---");

@@ -60,6 +60,7 @@ class PackagesIT {
                         "-rw-r--r-- 0/0 ./lib/systemd/system/quorate-agent.service",
                         "-rw-r--r-- 0/0 ./usr/lib/quorate/share/monitoring/alerts.yml",
                         "-rw-r--r-- 0/0 ./usr/lib/quorate/share/monitoring/grafana.json",
+                        "-rw-r--r-- 0/0 ./lib/systemd/system/system.slice.d/10-quorate.conf",
                         "-rw-r--r-- 0/0 ./usr/lib/tmpfiles.d/quorate-agent.conf",
                         "-rw-r--r-- 0/0 ./usr/share/doc/quorate-agent/copyright")
                 .anyMatch(line -> line.endsWith(" ./usr/bin/quorate-agent -> /usr/lib/quorate/bin/quorate-agent"));

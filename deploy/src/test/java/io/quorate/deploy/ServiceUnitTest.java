@@ -38,6 +38,16 @@ class ServiceUnitTest {
     }
 
     @Test
+    void the_agent_gets_what_it_needs_to_protect_itself_from_load() throws IOException {
+        assertThat(unit())
+                .contains(
+                        "Delegate=cpu memory io",
+                        "DelegateSubgroup=agent",
+                        "AmbientCapabilities=CAP_SYS_NICE",
+                        "Environment=AGENT_LOAD_PROTECTION=cgroup,realtime");
+    }
+
+    @Test
     void the_agent_is_told_where_psql_looks_for_a_socket() throws IOException {
         assertThat(unit()).contains("Environment=QUORATE_AGENT_SOCKET_LINK_DIRECTORY=/run/postgresql");
     }

@@ -64,6 +64,28 @@ class StopUnitTest {
     }
 
     @Test
+    void a_server_that_is_left_in_a_subgroup_is_stopped() throws IOException {
+        Path processes = Files.createFile(folder.resolve("cgroup.procs"));
+        Files.writeString(Files.createDirectory(folder.resolve("postgres")).resolve("cgroup.procs"), "1\n");
+
+        assertThat(run("echo '1234 quorate-agent.service stop running'", "exec sh \"$0\" " + processes))
+                .isEqualTo(new CommandRun(4, "agent: stop\n"));
+    }
+
+    @Test
+    void controllers_are_disabled_only_if_systemd_would_start_the_next_agent_in_the_services_own_group()
+            throws IOException {
+        Path processes = Files.createFile(folder.resolve("cgroup.procs"));
+        Path controllers = Files.writeString(folder.resolve("cgroup.subtree_control"), "cpu memory\n");
+
+        assertThat(run("echo agent", "exec sh \"$0\" " + processes).exitCode()).isZero();
+        assertThat(controllers).hasContent("cpu memory");
+
+        assertThat(run("exit 0", "exec sh \"$0\" " + processes).exitCode()).isZero();
+        assertThat(controllers).hasContent("cpu memory\n-cpu\n-memory");
+    }
+
+    @Test
     void a_stop_is_one_of_the_node() throws IOException {
         assertThat(
                         run(

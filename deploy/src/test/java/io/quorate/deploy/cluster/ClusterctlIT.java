@@ -22,7 +22,10 @@ class ClusterctlIT {
     void a_cluster_that_stands_is_well_in_every_check(Incident incident) {
         LocalCluster cluster = incident.cluster();
         // How full this machine's disk is, is no matter of the cluster's.
-        String[] everything = {"check", "--warning=disk=0%", "--critical=disk=0%"};
+        String thresholds = "check --warning=disk=0% --critical=disk=0%";
+        // Without control groups the check "load" is a warning, which LoadProtectionIT expects.
+        String allButLoad = " quorum primary sync pause backup role lag guard raft slots archive disk clock";
+        String[] everything = (LoadProtectionIT.isAvailable() ? thresholds : thresholds + allButLoad).split(" ");
 
         cluster.awaitThat(
                 "every check is OK",
