@@ -27,7 +27,8 @@ x-node: &node
   <<: *image
   command: [quorate-node, --bootstrap]
   restart: unless-stopped
-  stop_grace_period: 90s
+  # The node gives up by itself when its checkpoint or shutdown stalls.
+  stop_grace_period: 30m
   extra_hosts: *names
   depends_on:
     secrets: {condition: service_completed_successfully}

@@ -1,6 +1,6 @@
 # Sourced by `down`, after processes.sh: stops a cluster so that every node holds everything, and removes it.
 
-# How long an agent and a PostgreSQL may take to end in order.
+# How long an agent may take to exit, and how long the shutdown of PostgreSQL may make no progress.
 agent_seconds=15
 postgres_seconds=60
 discard_seconds=10
@@ -83,8 +83,8 @@ is_primary() {
 stop_postgres() {
     say "stopping PostgreSQL of $1"
     signal INT "$(server_pid "$1")"
-    wait_until_none "$postgres_seconds" server_pid "$1" ||
-        say "PostgreSQL of $1 did not stop within $postgres_seconds s: killing it; it recovers at its next start"
+    await_shutdown "$postgres_seconds" server_pid "$1" ||
+        say "the shutdown of PostgreSQL on $1 made no progress for $postgres_seconds s: killing it; it recovers at its next start"
 }
 
 # The guards leave when they are told so; nothing is left for them to end. The order must not outlive them: the next ones would leave too.

@@ -1,4 +1,4 @@
-# Sourced (bash) by what keeps an agent running: when it is started again, and how soon.
+# Sourced (bash) by what keeps an agent running: when it is started again, how soon, and how long a shutdown of PostgreSQL may take.
 
 longest_delay=10
 delay=0
@@ -32,4 +32,32 @@ delay_after() {
         delay=$((delay == 0 ? 1 : delay * 2))
         ((delay <= longest_delay)) || delay=$longest_delay
     fi
+}
+
+# Prints a text that changes while the checkpointer of this postmaster writes pages, or wakes up in a long fsync().
+checkpoint_progress() {
+    local pid title name value state
+    for pid in $(cat "/proc/$1/task/$1/children" 2>/dev/null); do
+        read -r -d '' title 2>/dev/null <"/proc/$pid/cmdline"
+        [[ $title == *": checkpointer"* ]] || continue
+        while read -r name value _; do
+            case $name in
+                State:) state=$value ;;
+                voluntary_ctxt_switches:) [[ $state != D ]] || echo "$value" ;;
+                wchar:) echo $((value / 8192)) ;;
+            esac
+        done < <(cat "/proc/$pid/status" "/proc/$pid/io" 2>/dev/null)
+    done
+}
+
+# Waits until COMMAND prints no process ID of a postmaster: SECONDS COMMAND... Fails when the shutdown has made no progress for that time.
+await_shutdown() {
+    local limit=$1 deadline=$((SECONDS + $1)) pid seen='' progress
+    shift
+    while pid=$("$@"); [[ $pid ]]; do
+        progress=$(checkpoint_progress "$pid") || :
+        [[ $progress == "$seen" ]] || seen=$progress deadline=$((SECONDS + limit))
+        ((SECONDS < deadline)) || return 1
+        sleep 0.1
+    done
 }

@@ -22,6 +22,7 @@ import io.quorate.agent.journal.Note;
 import io.quorate.agent.journal.ReplicatedJournal;
 import io.quorate.agent.lifetime.ServiceNotices;
 import io.quorate.agent.lifetime.StopOrder;
+import io.quorate.agent.lifetime.StopWait;
 import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.loop.LoopThreads;
 import io.quorate.agent.loop.NodeParts;
@@ -57,7 +58,6 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.ratis.LogStartException;
 import io.quorate.consensus.ratis.RatisClusterLog;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -80,9 +80,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Agent implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
-
-    /** For an election and the release of the lease. */
-    private static final Duration BESIDES_SERVER = Duration.ofSeconds(40);
 
     private final AgentConfig config;
     private final LocalServer local;
@@ -357,8 +354,8 @@ public final class Agent implements AutoCloseable {
     void stopServer(StopOrder order) throws InterruptedException {
         AgentLoop loop = running.orElseThrow();
         try {
-            CompletableFuture.anyOf(loop.stopServer(order.limit(), order::tell), left)
-                    .get(order.limit().plus(BESIDES_SERVER).toMillis(), TimeUnit.MILLISECONDS);
+            var stopped = CompletableFuture.anyOf(loop.stopServer(order.limit(), order::tell), left);
+            StopWait.await(stopped, order, () -> local.server().remarks().progress(), notices);
         } catch (TimeoutException | ExecutionException failed) {
             String why = failed.getCause() == null
                     ? "this takes too long"

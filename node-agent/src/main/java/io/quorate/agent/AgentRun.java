@@ -212,8 +212,9 @@ final class AgentRun {
                         end.asked().thenApply(asked -> agent.ended().complete(AgentExit.OK));
                 AgentExit exit = agent.ended().join();
                 Optional<StopOrder> order = end.order();
-                notices.stopping(
-                        order.map(StopOrder::limit).orElse(Duration.ZERO).plus(LONGEST_END));
+                notices.stopping(order.map(asked -> asked.limit().time())
+                        .orElse(Duration.ZERO)
+                        .plus(LONGEST_END));
                 if (order.isPresent()) {
                     agent.stopServer(order.get());
                 } else if (exit == AgentExit.OK) {

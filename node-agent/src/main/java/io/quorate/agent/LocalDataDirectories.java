@@ -6,6 +6,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.fencing.Guard;
 import io.quorate.agent.founding.FoundingProcess;
 import io.quorate.agent.lifetime.AgentLock;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.ServerAccount;
@@ -131,7 +132,7 @@ final class LocalDataDirectories implements DataDirectoryWork {
     }
 
     @Override
-    public boolean stop(AgentConfig config, Duration limit, Consumer<String> news)
+    public boolean stop(AgentConfig config, StopLimit limit, Consumer<String> news)
             throws IOException, InterruptedException {
         return new StopWork(config, AgentRun.guardScript(), news).run(limit);
     }

@@ -4,6 +4,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.fencing.Guard;
 import io.quorate.agent.lifetime.AgentLock;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.process.DataDirectoryProcesses;
@@ -40,7 +41,7 @@ final class NodeEnd {
      * @param limit for PostgreSQL to end in order
      * @return what is left, and what helps; empty when nothing runs any more
      */
-    Optional<String> run(Duration limit) throws InterruptedException {
+    Optional<String> run(StopLimit limit) throws InterruptedException {
         try (LocalServer local = LocalServers.of(config, guardScript, ServerAccount.ofAgent())) {
             endPrograms();
             endServer(local, limit);
@@ -65,13 +66,13 @@ final class NodeEnd {
         }
     }
 
-    private void endServer(LocalServer local, Duration limit) {
+    private void endServer(LocalServer local, StopLimit limit) {
         if (local.processes().all().isEmpty()) {
             tellOfOthers();
             return;
         }
         news.accept("PostgreSQL runs without an agent: stopping it");
-        ActionResult<WalPosition> stop = local.server().stopFast(limit);
+        ActionResult<WalPosition> stop = local.server().stopFast(limit.time(), limit.start(System::nanoTime));
         news.accept(
                 stop instanceof ActionResult.Failed<WalPosition> failed
                         ? "PostgreSQL did not stop in order; its next start recovers it: " + failed.reason()

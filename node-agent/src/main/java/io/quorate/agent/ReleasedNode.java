@@ -2,6 +2,7 @@ package io.quorate.agent;
 
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.release.ReleaseFile;
 import java.io.IOException;
@@ -46,7 +47,7 @@ final class ReleasedNode {
         }
         Optional<String> left = note.get().isHere()
                 ? giveBack()
-                : new NodeEnd(config, AgentRun.guardScript(), ReleasedNode::tell).run(LIMIT);
+                : new NodeEnd(config, AgentRun.guardScript(), ReleasedNode::tell).run(StopLimit.withoutProgress(LIMIT));
         if (left.isPresent()) {
             messages.accept("the cluster was released, and this node is not done with it: " + left.get());
             return Optional.of(AgentExit.PRECONDITION);

@@ -41,12 +41,24 @@ final class RunEnd implements AutoCloseable {
     private void endProcess() {
         asked.complete(null);
         try {
-            Duration longest = order.map(StopOrder::limit).orElse(Duration.ZERO).plus(CLOSING);
-            boolean unused = isOver.await(longest.toMillis(), TimeUnit.MILLISECONDS);
+            Duration longest = order.map(given -> given.limit().time())
+                    .orElse(Duration.ZERO)
+                    .plus(CLOSING);
+            boolean isWaiting = true;
+            while (isWaiting) {
+                Optional<Integer> before = reportsOfOpenEndedStop();
+                isWaiting = !isOver.await(longest.toMillis(), TimeUnit.MILLISECONDS)
+                        && !reportsOfOpenEndedStop().equals(before);
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         Runtime.getRuntime().halt(exit.code());
+    }
+
+    /** A signal does not cut short a stop of the node that has no fixed time limit and still reports progress. */
+    private Optional<Integer> reportsOfOpenEndedStop() {
+        return order.filter(given -> !given.limit().isFixed()).map(StopOrder::reports);
     }
 
     /** False when another agent of this node runs. From then on it can be asked to stop the node. */

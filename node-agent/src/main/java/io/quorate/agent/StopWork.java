@@ -4,6 +4,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.lifetime.AgentLock;
 import io.quorate.agent.lifetime.StopCall;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.recovery.RecoveryRefusal;
 import io.quorate.agent.recovery.RecoveryWork;
 import java.io.IOException;
@@ -34,7 +35,7 @@ final class StopWork {
     }
 
     /** True when nothing of the node runs any more. */
-    boolean run(Duration limit) throws IOException, InterruptedException {
+    boolean run(StopLimit limit) throws IOException, InterruptedException {
         Path state = config.directories().state();
         if (Files.notExists(state)) {
             tell("nothing runs: " + config.node() + " was never started here");
@@ -66,7 +67,7 @@ final class StopWork {
         return false;
     }
 
-    private boolean endWithoutAgent(Duration limit) throws IOException, InterruptedException {
+    private boolean endWithoutAgent(StopLimit limit) throws IOException, InterruptedException {
         try {
             if (new RecoveryWork(config).isAgentRunning()) {
                 tell(

@@ -4,6 +4,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.FinishedSwitchover;
 import io.quorate.consensus.model.Lease;
@@ -33,6 +34,7 @@ final class SwitchoverStory {
     private final Epoch before;
     private final Set<Step> told = EnumSet.noneOf(Step.class);
     private String lastOperation = "";
+    private boolean hasLeaseExpired;
 
     /** @param before epoch of the last grant when the switchover began */
     SwitchoverStory(Switchover switchover, Epoch before) {
@@ -44,6 +46,11 @@ final class SwitchoverStory {
     List<Phase> read(ClusterView view) {
         List<Phase> news = new ArrayList<>();
         stopping(view).ifPresent(news::add);
+        hasLeaseExpired |= switchover.kind() == Switchover.Kind.SWITCHOVER
+                && view.state()
+                        .vacancy()
+                        .filter(vacancy -> vacancy.epoch().equals(before) && !vacancy.released())
+                        .isPresent();
         tell(Step.RELEASED, released(view), news);
         tell(Step.GRANTED, granted(view), news);
         tell(Step.PROMOTED, promoted(view), news);
@@ -54,6 +61,20 @@ final class SwitchoverStory {
     /** How the switchover ended; empty while it has not. */
     Optional<FinishedSwitchover> ending(ClusterView view) {
         return view.state().lastSwitchover().filter(last -> last.switchover().id() == switchover.id());
+    }
+
+    /** Describes the ending. An old primary that could not renew its lease often could not record that as the reason either. */
+    String outcome(FinishedSwitchover ending) {
+        return hasLeaseExpired && !ending.detail().contains(SwitchoverActivity.LEASE_EXPIRED)
+                ? ending.detail() + "; the lease of "
+                        + switchover.from().map(NodeId::name).orElse("the primary") + SwitchoverActivity.LEASE_EXPIRED
+                : ending.detail();
+    }
+
+    /** Returns the primary after the ending. The Raft log names the old primary for a few seconds after its lease has expired locally. */
+    Optional<NodeId> primaryAfter(ClusterView view, FinishedSwitchover ending) {
+        boolean isFenced = ending.detail().contains(SwitchoverActivity.LEASE_EXPIRED);
+        return primary(view).filter(node -> !(isFenced && isHeldAsBefore(view, node)));
     }
 
     /** A later switchover has ended: how this one did is not recorded any more. */

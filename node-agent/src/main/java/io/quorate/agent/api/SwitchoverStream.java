@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.SwitchoverPromise;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.consensus.model.FinishedSwitchover;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.SwitchoverProgress;
@@ -30,6 +31,14 @@ final class SwitchoverStream {
     private static final Logger LOG = LoggerFactory.getLogger(SwitchoverStream.class);
 
     private static final Duration USUAL = Duration.ofSeconds(3);
+    private static final Duration BETWEEN_REPORTS = Duration.ofSeconds(5);
+
+    /** A later deadline is that of a caller who waits for as long as there is progress. {@code --timeout} is at most an hour. */
+    private static final Duration OPEN_ENDED = Duration.ofDays(1);
+
+    /** How long such a caller waits for the standbys after the new primary is up. It gives up after two minutes without progress. */
+    private static final Duration OPEN_ENDED_FOLLOWING = Duration.ofSeconds(100);
+
     /** For the last message to arrive before the caller's time is over. */
     private static final long ON_THE_WAY_MS = 2_000;
 
@@ -48,6 +57,9 @@ final class SwitchoverStream {
     private boolean isEnded;
     private Optional<Long> succeededAt = Optional.empty();
     private String lastMissing = "";
+    private Optional<String> lastActivity = Optional.empty();
+    private Duration lastProgress = Duration.ZERO;
+    private Duration lastReport = Duration.ZERO;
 
     SwitchoverStream(
             ServerCallStreamObserver<SwitchoverProgress> caller,
@@ -79,6 +91,7 @@ final class SwitchoverStream {
             }
             ClusterView view = views.get();
             story.read(view).forEach(this::send);
+            noticeProgress(view);
             endIfOver(view);
         } catch (RuntimeException e) {
             LOG.atError()
@@ -90,13 +103,29 @@ final class SwitchoverStream {
         }
     }
 
+    private void noticeProgress(ClusterView view) {
+        Optional<String> activity = SwitchoverActivity.of(view);
+        if (activity.isEmpty()
+                || activity.equals(lastActivity)
+                || story.ending(view).isPresent()) {
+            return;
+        }
+        lastActivity = activity;
+        lastProgress = elapsed();
+        Optional<String> progress = SwitchoverActivity.progress(view);
+        if (progress.isPresent() && lastProgress.minus(lastReport).compareTo(BETWEEN_REPORTS) >= 0) {
+            lastReport = lastProgress;
+            send(new Phase("progress", view.holder().orElseThrow() + ": " + progress.get()));
+        }
+    }
+
     private void endIfOver(ClusterView view) {
         Optional<FinishedSwitchover> ending = story.ending(view);
         if (ending.isPresent()) {
             endIfOver(view, ending.get());
         } else if (story.isForgotten(view)) {
             fail("another switchover has followed: see clusterctl history");
-        } else if (elapsed().compareTo(timing.overall()) >= 0) {
+        } else if (elapsed().minus(lastProgress).compareTo(timing.overall()) >= 0) {
             fail("the switchover has not ended within " + Wording.seconds(timing.overall())
                     + ": see clusterctl status");
         }
@@ -112,12 +141,13 @@ final class SwitchoverStream {
             tellOnce(since, String.join("; ", missing));
             return;
         }
-        String detail = missing.isEmpty() ? ending.detail() : ending.detail() + "; " + String.join("; ", missing);
+        String outcome = story.outcome(ending);
+        String detail = missing.isEmpty() ? outcome : outcome + "; " + String.join("; ", missing);
         caller.onNext(message(new Phase("finished", detail))
                 .addAllMissing(missing)
                 .setFinished(true)
                 .setSucceeded(ending.succeeded())
-                .setPrimary(SwitchoverStory.primary(view).map(NodeId::name).orElse(""))
+                .setPrimary(story.primaryAfter(view, ending).map(NodeId::name).orElse(""))
                 .setEpoch(view.state().lastEpoch().number())
                 .build());
         caller.onCompleted();
@@ -125,6 +155,11 @@ final class SwitchoverStream {
     }
 
     private boolean isPatient(Duration since) {
+        if (callersEnd
+                .filter(end -> end.timeRemaining(TimeUnit.SECONDS) > OPEN_ENDED.toSeconds())
+                .isPresent()) {
+            return since.compareTo(OPEN_ENDED_FOLLOWING) < 0;
+        }
         return callersEnd
                 .map(end -> end.timeRemaining(TimeUnit.MILLISECONDS) > ON_THE_WAY_MS)
                 .orElseGet(() -> since.compareTo(timing.following()) < 0);

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * primary goes on. A look waits for neither of them.
  */
 final class BackupSchedule implements AutoCloseable {
-    private static final Duration LONGEST = Duration.ofDays(2);
+    private static final Duration LONGEST_STALL = Duration.ofHours(2);
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final Duration AFTER_PROOF = Duration.ofMinutes(10);
 
@@ -149,7 +149,7 @@ final class BackupSchedule implements AutoCloseable {
     }
 
     private Chore.Work keeping(Duties duties, BackupPlan plan, Optional<String> type) {
-        return phases -> server.keep(plan, duties.earlierSystems(), type, watcher(plan, phases), LONGEST);
+        return phases -> server.keep(plan, duties.earlierSystems(), type, watcher(plan, phases), LONGEST_STALL);
     }
 
     private ServerBackups.Watcher watcher(BackupPlan plan, Consumer<String> phases) {
@@ -177,7 +177,7 @@ final class BackupSchedule implements AutoCloseable {
     }
 
     private Chore.Work proving(BackupPlan plan) {
-        return phases -> Optional.of(server.prove(plan, phases, LONGEST));
+        return phases -> Optional.of(server.prove(plan, phases, LONGEST_STALL));
     }
 
     private Chore.Work dumping(DumpPlan plan) {
@@ -188,7 +188,7 @@ final class BackupSchedule implements AutoCloseable {
                 return Optional.empty();
             }
             phases.accept("under way");
-            String made = server.dump(plan, now, LONGEST);
+            String made = server.dump(plan, now, LONGEST_STALL);
             lastDump = Optional.of(now);
             return Optional.of(made);
         };

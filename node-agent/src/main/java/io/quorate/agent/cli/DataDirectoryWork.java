@@ -2,11 +2,11 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.RestorePoint;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -53,7 +53,7 @@ public interface DataDirectoryWork {
      * @param news gets what happens, line by line, for a person
      * @return whether nothing of it runs any more
      */
-    boolean stop(AgentConfig config, Duration limit, Consumer<String> news) throws IOException, InterruptedException;
+    boolean stop(AgentConfig config, StopLimit limit, Consumer<String> news) throws IOException, InterruptedException;
 
     /**
      * The outcome of work on a data directory.

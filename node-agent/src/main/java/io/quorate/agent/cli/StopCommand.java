@@ -3,9 +3,11 @@ package io.quorate.agent.cli;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
+import io.quorate.agent.observation.StopLimit;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -29,6 +31,8 @@ final class StopCommand implements Callable<Integer> {
     private static final int SHORTEST = 1;
     private static final int LONGEST = 3600;
 
+    private static final StopLimit DEFAULT_LIMIT = StopLimit.withoutProgress(Duration.ofSeconds(60));
+
     private final Surroundings surroundings;
 
     @Mixin
@@ -37,10 +41,10 @@ final class StopCommand implements Callable<Integer> {
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
-            defaultValue = "60",
             description =
-                    "How long PostgreSQL may take to end in order, 1 to 3600; then it is ended at once. Default: ${DEFAULT-VALUE}.")
-    private int timeout;
+                    "Kill PostgreSQL if it has not shut down after this time, 1 to 3600. By default the checkpoint and the"
+                            + " shutdown continue for as long as they make progress.")
+    private Optional<Integer> timeout = Optional.empty();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -51,9 +55,10 @@ final class StopCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        if (timeout < SHORTEST || timeout > LONGEST) {
+        if (timeout.filter(seconds -> seconds < SHORTEST || seconds > LONGEST).isPresent()) {
             throw new ParameterException(
-                    spec.commandLine(), "--timeout: " + timeout + " is not between " + SHORTEST + " and " + LONGEST);
+                    spec.commandLine(),
+                    "--timeout: " + timeout.get() + " is not between " + SHORTEST + " and " + LONGEST);
         }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded =
@@ -61,12 +66,11 @@ final class StopCommand implements Callable<Integer> {
         if (loaded.isEmpty()) {
             return AgentExit.CONFIGURATION.code();
         }
-        List<String> same = List.of(
+        List<String> same = new ArrayList<>(List.of(
                 NAME,
                 "--config",
-                config.path(surroundings.environment()).toAbsolutePath().toString(),
-                "--timeout",
-                Integer.toString(timeout));
+                config.path(surroundings.environment()).toAbsolutePath().toString()));
+        timeout.ifPresent(seconds -> same.addAll(List.of("--timeout", seconds.toString())));
         try {
             Optional<Integer> ofOwner = new OwnersProgram(loaded.get()).run(same, "nothing runs", err);
             return ofOwner.isPresent() ? ofOwner.get() : stop(loaded.get());
@@ -79,7 +83,9 @@ final class StopCommand implements Callable<Integer> {
 
     private int stop(AgentConfig agent) throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
-        boolean isStopped = surroundings.dataDirectories().stop(agent, Duration.ofSeconds(timeout), out::println);
+        StopLimit limit = timeout.map(seconds -> StopLimit.fixed(Duration.ofSeconds(seconds)))
+                .orElse(DEFAULT_LIMIT);
+        boolean isStopped = surroundings.dataDirectories().stop(agent, limit, out::println);
         return (isStopped ? AgentExit.OK : AgentExit.PRECONDITION).code();
     }
 }

@@ -20,7 +20,7 @@ import java.util.Optional;
  * a coordinator that is wrong, late or no longer one is refused by the log.
  */
 public final class ClusterRules {
-    /** A pending switchover that has not ended by then is called off. */
+    /** A pending switchover is cancelled when the lease holder has reported no progress for this long. */
     static final Duration LONGEST_SWITCHOVER = Duration.ofSeconds(45);
 
     private static final Duration SETTLED = Duration.ofSeconds(2);
@@ -43,7 +43,9 @@ public final class ClusterRules {
                     ClusterRules::expireUnused),
             new ClusterRule("C03", "no renewal was applied for the lease's duration: expire it", ClusterRules::expire),
             new ClusterRule(
-                    "C04", "a switchover has not ended in its time: call it off", ClusterRules::callOffSwitchover),
+                    "C04",
+                    "a switchover has made no progress for too long: cancel it",
+                    ClusterRules::callOffSwitchover),
             new ClusterRule(
                     "C12",
                     "the cluster is founded with eager failover: record that before the first grant",
@@ -123,7 +125,7 @@ public final class ClusterRules {
                 .switchover()
                 .filter(pending -> view.switchoverFor().compareTo(LONGEST_SWITCHOVER) > 0)
                 .map(pending -> new Propose(new EndSwitchover(
-                        pending.id(), false, "did not end within " + LONGEST_SWITCHOVER.toSeconds() + " s")));
+                        pending.id(), false, "made no progress for " + LONGEST_SWITCHOVER.toSeconds() + " s")));
     }
 
     /** Nothing is applied while leadership moves, and a primary whom clients wait for has renewals and records to be applied first. */

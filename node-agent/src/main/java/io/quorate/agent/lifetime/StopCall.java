@@ -1,5 +1,6 @@
 package io.quorate.agent.lifetime;
 
+import io.quorate.agent.observation.StopLimit;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
@@ -42,12 +43,12 @@ public final class StopCall {
      * @param limit for PostgreSQL to end in order
      * @param tell gets what happens, line by line
      */
-    public Outcome ask(Duration limit, Consumer<String> tell) throws InterruptedException {
+    public Outcome ask(StopLimit limit, Consumer<String> tell) throws InterruptedException {
         Outcome withoutAnswer = Outcome.NO_AGENT;
         try (TimedLines agent = new TimedLines(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
-            agent.write(Long.toString(limit.toSeconds()));
+            agent.write(StopDoor.request(limit));
             withoutAnswer = Outcome.BROKEN_OFF;
-            Optional<String> line = agent.next(limit.plus(BESIDES));
+            Optional<String> line = agent.next(limit.time().plus(BESIDES));
             while (line.isPresent()) {
                 String said = line.get();
                 if (said.startsWith(StopOrder.DONE)) {
@@ -58,7 +59,7 @@ public final class StopCall {
                     return Outcome.FAILED;
                 }
                 tell.accept(said.substring(StopOrder.NEWS.length()));
-                line = agent.next(limit.plus(BESIDES));
+                line = agent.next(limit.time().plus(BESIDES));
             }
         } catch (SocketTimeoutException silent) {
             tell.accept("the agent does not answer: if its log tells nothing, kill it, and repeat this");

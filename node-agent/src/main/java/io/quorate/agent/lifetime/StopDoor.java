@@ -1,5 +1,6 @@
 package io.quorate.agent.lifetime;
 
+import io.quorate.agent.observation.StopLimit;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -87,7 +88,7 @@ public final class StopDoor implements AutoCloseable {
             lines.close();
             return;
         }
-        Optional<Duration> limit = lines.next(LONGEST_REQUEST).flatMap(StopDoor::seconds);
+        Optional<StopLimit> limit = lines.next(LONGEST_REQUEST).flatMap(StopDoor::limitIn);
         if (limit.isEmpty()) {
             lines.close();
             throw new IOException("no number of seconds was given");
@@ -101,8 +102,15 @@ public final class StopDoor implements AutoCloseable {
         }
     }
 
-    private static Optional<Duration> seconds(String line) {
-        return line.matches("[0-9]{1,6}") ? Optional.of(Duration.ofSeconds(Long.parseLong(line))) : Optional.empty();
+    /** A leading zero marks a limit on the time without progress. Older agents accept only digits, and read it as a fixed limit. */
+    static String request(StopLimit limit) {
+        return (limit.isFixed() ? "" : "0") + limit.time().toSeconds();
+    }
+
+    private static Optional<StopLimit> limitIn(String request) {
+        return Optional.of(request)
+                .filter(digits -> digits.matches("[0-9]{1,6}"))
+                .map(digits -> new StopLimit(Duration.ofSeconds(Long.parseLong(digits)), !digits.startsWith("0")));
     }
 
     /** Nobody can ask any more; those who have are told on. */

@@ -1,7 +1,7 @@
 package io.quorate.agent.lifetime;
 
+import io.quorate.agent.observation.StopLimit;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -18,17 +18,22 @@ public final class StopOrder {
 
     private static final Logger LOG = LoggerFactory.getLogger(StopOrder.class);
 
-    private final Duration limit;
+    private final StopLimit limit;
     private final List<String> told = new ArrayList<>();
     private final List<TimedLines> callers = new ArrayList<>();
 
-    StopOrder(Duration limit) {
+    StopOrder(StopLimit limit) {
         this.limit = limit;
     }
 
     /** How long PostgreSQL may take to end in order. */
-    public Duration limit() {
+    public StopLimit limit() {
         return limit;
+    }
+
+    /** Returns how many lines have been reported to the callers. */
+    public synchronized int reports() {
+        return told.size();
     }
 
     /** One more who waits for the end. */

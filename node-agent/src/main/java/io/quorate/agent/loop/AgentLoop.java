@@ -13,6 +13,7 @@ import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
@@ -161,7 +162,7 @@ public final class AgentLoop implements AutoCloseable {
      * @param news gets what happens, in words for people
      * @return completes when no process of the server is left; never exceptionally, and not while it cannot be ended
      */
-    public CompletableFuture<Void> stopServer(Duration limit, Consumer<String> news) {
+    public CompletableFuture<Void> stopServer(StopLimit limit, Consumer<String> news) {
         CompletableFuture<Void> answer = new CompletableFuture<>();
         Stopwatch since = new Stopwatch(parts.nanoTime());
         since.restart();
@@ -352,6 +353,7 @@ public final class AgentLoop implements AutoCloseable {
         seenAt = ended();
         ClusterState state = parts.log().applied().state();
         memory.sawServer(seen, own.isPrimaryUp(state));
+        memory.sawRecovery(parts.server().isRecoveryAdvancing());
         memory.sawInterruptedRewind(parts.server()
                 .rejoinSteps()
                 .filter(RejoinSteps::canResumeRewind)

@@ -10,6 +10,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CoordinatorView;
 import io.quorate.agent.observation.Hearing;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.AppliedState;
@@ -21,6 +22,7 @@ import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -57,6 +59,7 @@ final class Coordinator {
     private long seenEpoch = -1;
     private long seenRenewals = -1;
     private long seenSwitchover;
+    private Optional<String> seenActivity = Optional.empty();
     private boolean isProposing;
     private String lastSaid = "";
 
@@ -96,6 +99,7 @@ final class Coordinator {
             beginToLead(leadership.term());
         }
         notice(applied.state());
+        noticeProgress(new ClusterView(applied.state(), statuses, SeenStatus.FRESH));
         boolean isResting =
                 sinceFailedProposal.isRunning() && sinceFailedProposal.elapsed().compareTo(BETWEEN_PROPOSALS) < 0;
         if (isProposing || isResting) {
@@ -139,6 +143,15 @@ final class Coordinator {
             switchover.stop();
         }
         switchover.track(pending != 0);
+    }
+
+    /** Restarts the time of a pending switchover whenever the lease holder reports progress. */
+    private void noticeProgress(ClusterView cluster) {
+        Optional<String> activity = SwitchoverActivity.of(cluster);
+        if (switchover.isRunning() && activity.isPresent() && !activity.equals(seenActivity)) {
+            seenActivity = activity;
+            switchover.restart();
+        }
     }
 
     private CoordinatorView view(ClusterState state, Map<NodeId, SeenStatus> statuses, Hearing hearing) {

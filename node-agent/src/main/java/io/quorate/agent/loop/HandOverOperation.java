@@ -5,24 +5,31 @@ import io.quorate.agent.decision.Obstacle;
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.StandbyLoss;
+import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The old primary's part of a switchover: see that nothing would keep clients out for long, checkpoint, stop, see that the target holds the end
- * of the WAL, release. Every phase has a time-out; before the release a phase that fails calls the switchover off, and the node comes back as
+ * of the WAL, release. Every phase continues while it makes progress and fails when it stalls; before the release a phase that fails calls the switchover off, and the node comes back as
  * primary. Runs on the operation thread.
  */
 final class HandOverOperation {
@@ -41,6 +48,7 @@ final class HandOverOperation {
     private final Runnable stopped;
     private final boolean mayPutOff;
     private final Limits limits;
+    private final ReplayLag lag;
 
     /**
      * @param stopped runs when the server has stopped: the loop may have seen it run a moment ago
@@ -54,7 +62,9 @@ final class HandOverOperation {
             Consumer<String> phase,
             Runnable stopped,
             boolean mayPutOff,
-            Limits limits) {
+            Limits limits,
+            ReplayLag lag) {
+        this.lag = lag;
         this.limits = limits;
         this.stopped = stopped;
         this.mayPutOff = mayPutOff;
@@ -71,9 +81,10 @@ final class HandOverOperation {
      * @param checkpoint while clients write
      * @param stop while nobody can
      */
-    record Limits(Duration checkpoint, Duration stop) {
-        /** Of a server that comes back here if it does not stop. */
-        static final Limits USUAL = new Limits(Duration.ofSeconds(30), Duration.ofSeconds(15));
+    record Limits(StopLimit checkpoint, StopLimit stop) {
+        /** Applies to a switchover that an operator has requested. */
+        static final Limits USUAL = new Limits(
+                StopLimit.withoutProgress(Duration.ofSeconds(30)), StopLimit.withoutProgress(Duration.ofSeconds(15)));
     }
 
     /** How it ended. */
@@ -81,8 +92,12 @@ final class HandOverOperation {
         /** The lease is gone; the target takes over. */
         record Released() implements End {}
 
-        /** Clients write on; it is to be tried again, because of this. */
-        record PutOff(String reason) implements End {}
+        /**
+         * The switchover is postponed and will be tried again. Clients can still write.
+         *
+         * @param bytesToReplay how far the target's replay is behind
+         */
+        record PutOff(String reason, long bytesToReplay) implements End {}
 
         /** Called off: this node stays primary, or comes back as one when its server was stopped. */
         record CalledOff(String reason, boolean serverIsDown) implements End {}
@@ -96,13 +111,38 @@ final class HandOverOperation {
         if (before.isPresent()) {
             return before.get();
         }
-        phase.accept("switchover: checkpoint");
-        ActionResult<Void> checkpoint = parts.server().checkpoint(limits.checkpoint());
-        if (checkpoint instanceof ActionResult.Failed<Void> failed) {
-            return calledOff("the checkpoint failed: " + failed.reason(), false);
-        }
-        Optional<ActionResult<End>> since = prevented().or(this::preventedOncePoolsPause);
+        Optional<ActionResult<End>> since = checkpoint().or(this::prevented).or(this::preventedOncePoolsPause);
         return since.isPresent() ? since.get() : stopAndRelease();
+    }
+
+    /** Returns how the attempt has ended if the checkpoint did not complete. */
+    private Optional<ActionResult<End>> checkpoint() {
+        phase.accept(SwitchoverActivity.CHECKPOINT);
+        StandbyLoss standbys = new StandbyLoss(parts.self(), parts.statuses()::others, parts.nanoTime());
+        BooleanSupplier isInTime = limits.checkpoint().start(parts.nanoTime());
+        ActionResult<Void> checkpoint = parts.server()
+                .checkpoint(limits.checkpoint().time(), () -> {
+                    sampleLag();
+                    return isInTime.getAsBoolean()
+                            && isStillAsked()
+                            && standbys.lost().isEmpty();
+                });
+        if (!(checkpoint instanceof ActionResult.Failed<Void> failed)) {
+            return Optional.empty();
+        }
+        if (!isStillAsked()) {
+            return Optional.of(calledOff(OVERTAKEN, false));
+        }
+        Optional<NodeId> lost = standbys.lost().filter(standby -> !hasLeaseExpired());
+        if (lost.isPresent()) {
+            return Optional.of(putOff(lost.get() + " stopped streaming during the checkpoint"));
+        }
+        String reason = isInTime.getAsBoolean() ? failed.reason() : "it did not finish within half of --timeout";
+        return Optional.of(calledOff("the checkpoint failed: " + reason, false));
+    }
+
+    private ActionResult<End> putOff(String reason) {
+        return mayPutOff ? ActionResult.done(new End.PutOff(reason, bytesToReplay())) : calledOff(reason, false);
     }
 
     /** Much can have happened since somebody asked, or during the checkpoint. */
@@ -111,7 +151,7 @@ final class HandOverOperation {
         if (obstacle.isPresent()) {
             return obstacle.map(reason -> calledOff(reason, false));
         }
-        return holdUp().map(reason -> mayPutOff ? ActionResult.done(new End.PutOff(reason)) : calledOff(reason, false));
+        return holdUp().map(this::putOff);
     }
 
     /** Last of all, so that their clients write during the checkpoint. */
@@ -128,11 +168,8 @@ final class HandOverOperation {
 
     /** What would keep clients out for long, and may pass. */
     private Optional<String> holdUp() {
-        long toReplay = Optional.ofNullable(parts.statuses().others().get(asked.to()))
-                .map(target -> target.status().bytesToReplay())
-                .orElse(0L);
-        if (toReplay > StandbySelection.CLOSE_BYTES) {
-            return Optional.of(asked.to() + " has " + (toReplay >> 20)
+        if (!isReplayClose()) {
+            return Optional.of(asked.to() + " has " + (bytesToReplay() >> 20)
                     + " MB to replay, and nobody could write before it has; readers there may hold it up");
         }
         ActionResult<List<String>> staying = parts.server().unendingSessions(QUESTION);
@@ -146,11 +183,33 @@ final class HandOverOperation {
                         + " ('clusterctl restart " + parts.self() + " --in-place' ends the server with it)");
     }
 
+    /** The lag is measured across attempts. An attempt that is the first and cannot be postponed waits for the measurement instead. */
+    private boolean isReplayClose() {
+        boolean mustWait = !mayPutOff && !lag.hasSamples();
+        sampleLag();
+        BooleanSupplier isClose = () -> bytesToReplay() <= StandbySelection.CLOSE_BYTES
+                || target().filter(lag::isShort).isPresent();
+        return mustWait ? parts.threads().await(isClose, LOOK, ReplayLag.LONGEST) : isClose.getAsBoolean();
+    }
+
+    private void sampleLag() {
+        target().ifPresent(lag::sample);
+    }
+
+    private long bytesToReplay() {
+        return target().map(NodeStatus::bytesToReplay).orElse(0L);
+    }
+
+    private Optional<NodeStatus> target() {
+        return Optional.ofNullable(parts.statuses().others().get(asked.to())).map(SeenStatus::status);
+    }
+
     private ActionResult<End> stopAndRelease() {
         // The stop refuses new connections and ends the others; every start after it refuses clients until they are
         // admitted.
         phase.accept("switchover: stopping PostgreSQL");
-        ActionResult<WalPosition> stop = parts.server().shutDown(limits.stop());
+        ActionResult<WalPosition> stop =
+                parts.server().shutDown(limits.stop().time(), limits.stop().start(parts.nanoTime()));
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
             // Clients are out already: it is back for them the sooner it has ended.
             boolean unused = parts.server().endAtOnce(END);
@@ -209,16 +268,22 @@ final class HandOverOperation {
                 && target.status().upstream().equals(Optional.of(parts.self()));
     }
 
-    /** The shutdown record begins at {@code end}: a standby whose WAL goes beyond holds it. */
+    /** The shutdown record begins at {@code end}: a standby whose WAL goes beyond holds it. Waits for as long as the target receives WAL. */
     private boolean holds(Lsn end) {
-        return parts.threads().await(() -> hasReached(end), LOOK, CONFIRMATION);
+        Optional<Lsn> before = received();
+        while (!parts.threads()
+                .await(() -> received().filter(lsn -> lsn.isAfter(end)).isPresent(), LOOK, CONFIRMATION)) {
+            Optional<Lsn> now = received();
+            if (now.isEmpty() || before.isEmpty() || !now.get().isAfter(before.get())) {
+                return false;
+            }
+            before = now;
+        }
+        return true;
     }
 
-    private boolean hasReached(Lsn end) {
-        return Optional.ofNullable(parts.statuses().others().get(asked.to()))
-                .flatMap(seen -> seen.status().lsn())
-                .filter(lsn -> lsn.isAfter(end))
-                .isPresent();
+    private Optional<Lsn> received() {
+        return target().flatMap(NodeStatus::lsn);
     }
 
     private End release(WalPosition end) {
@@ -229,7 +294,16 @@ final class HandOverOperation {
                 : new End.NotKnown();
     }
 
-    private ActionResult<End> calledOff(String reason, boolean serverIsDown) {
+    /** The guards kill PostgreSQL when the lease expires, and the running step only sees a server that has gone. */
+    private boolean hasLeaseExpired() {
+        return !parts.clock().isSafe() && !parts.log().applied().state().pause().holdsDecisions();
+    }
+
+    private ActionResult<End> calledOff(String cause, boolean serverIsDown) {
+        String reason = hasLeaseExpired()
+                ? "the lease of " + parts.self() + SwitchoverActivity.LEASE_EXPIRED
+                        + ", so its PostgreSQL was killed and a failover follows (" + cause + ")"
+                : cause;
         LOG.atWarn()
                 .addKeyValue("node", parts.self())
                 .addKeyValue("to", asked.to())

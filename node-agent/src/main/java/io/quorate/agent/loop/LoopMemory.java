@@ -154,6 +154,13 @@ final class LoopMemory {
         trackStream(seen, isStandby && isPrimaryUp);
     }
 
+    /** A start counts as hung only by the time since its recovery last made progress. */
+    void sawRecovery(boolean isAdvancing) {
+        if (isAdvancing && starting.isRunning()) {
+            starting.restart();
+        }
+    }
+
     private void trackStream(ServerObservation seen, boolean isExpected) {
         boolean isStreaming = seen.receiver().isStreaming();
         boolean getsOn = !seen.position().equals(position) || !seen.replayLsn().equals(replayed);
@@ -321,7 +328,7 @@ final class LoopMemory {
             failedSwitchover = switchoverId;
             restartInPlace = calledOff.serverIsDown();
         } else if (end instanceof HandOverOperation.End.PutOff putOff) {
-            handOver.putOff(putOff.reason());
+            handOver.putOff(putOff.reason(), putOff.bytesToReplay());
         }
     }
 

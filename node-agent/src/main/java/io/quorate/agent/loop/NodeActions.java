@@ -6,9 +6,11 @@ import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.observation.StandbyLoss;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Complaint;
 import io.quorate.agent.postgres.DoubtSteps;
@@ -37,8 +39,12 @@ import org.slf4j.LoggerFactory;
 final class NodeActions {
     private static final Logger LOG = LoggerFactory.getLogger(NodeActions.class);
     static final String STARTING = "starting";
+    static final String PROMOTING = "promoting";
     private static final Duration INITIALISE = Duration.ofMinutes(2);
+
+    /** Limits the time without progress. */
     private static final Duration START = Duration.ofMinutes(10);
+
     private static final Duration SHORT = Duration.ofSeconds(10);
     private static final Duration RELEASE = Duration.ofSeconds(2);
 
@@ -54,6 +60,7 @@ final class NodeActions {
     private final SynchronousStandbys sync;
     private final StandbyActions standby;
     private final StopActions stop;
+    private final ReplayLag replayLag;
     private String notedFailure = "";
 
     NodeActions(
@@ -76,6 +83,7 @@ final class NodeActions {
         this.operations = operations;
         this.finished = finished;
         this.wake = wake;
+        this.replayLag = new ReplayLag(parts.nanoTime());
         this.standby = new StandbyActions(parts, memory, orders, wake, this::run);
         this.proposals = new SeenProposals(parts.proposals(), parts.log(), parts.threads());
         this.stop = new StopActions(
@@ -235,7 +243,7 @@ final class NodeActions {
     private boolean promote(NodeView view) {
         SyncSet set = sync.forPromotion(view.state(), view.others());
         PromoteOperation promotion = new PromoteOperation(parts, proposals, view, set);
-        return asHolder(view, "promoting", promotion::run, done -> {
+        return asHolder(view, PROMOTING, promotion::run, done -> {
             sync.promoted(set, view.others());
             memory.lookedAtSlots();
             note("is primary of epoch " + view.state().lastEpoch());
@@ -283,7 +291,8 @@ final class NodeActions {
                 phase,
                 emergencyStop::stoppedInOrder,
                 mayPutOff,
-                HandOverOperation.Limits.USUAL);
+                HandOverOperation.Limits.USUAL,
+                replayLag);
         operations.run(handOver::run, (result, seen) -> {
             if (result instanceof ActionResult.Done<HandOverOperation.End> done) {
                 memory.handedOver(asked.id(), done.value());
@@ -310,7 +319,8 @@ final class NodeActions {
             memory.comesBack();
         }
         orders.begun();
-        return run("restarting", false, orders.stopping(parts.server()), orders::stopped);
+        StandbyLoss standbys = new StandbyLoss(parts.self(), parts.statuses()::others, parts.nanoTime());
+        return run("restarting", false, orders.stopping(parts.server(), standbys), orders::stopped);
     }
 
     private boolean keepSlots(NodeView view) {

@@ -9,32 +9,40 @@ import java.util.function.LongSupplier;
  * Owned by the loop thread.
  */
 final class PutOffHandOver {
-    /** The stop and all that follows it have to fit into the coordinator's time for a switchover as well. */
+    /** How long a switchover is postponed while the target's replay does not catch up. */
     private static final Duration LONGEST = Duration.ofSeconds(25);
 
+    private static final long SIGNIFICANT_BYTES = 16 << 20;
     private static final Duration BETWEEN_TRIES = Duration.ofSeconds(1);
 
-    private final Stopwatch sinceFirst;
+    private final Stopwatch sinceProgress;
     private final Stopwatch sinceLast;
     private long switchover;
+    private long smallestBacklog = Long.MAX_VALUE;
     private String reason = "";
 
     PutOffHandOver(LongSupplier nanoTime) {
-        sinceFirst = new Stopwatch(nanoTime);
+        sinceProgress = new Stopwatch(nanoTime);
         sinceLast = new Stopwatch(nanoTime);
     }
 
-    /** An attempt begins. Tells whether it may be put off: the time of all attempts counts, a long checkpoint's included. */
+    /** Begins an attempt, and returns whether it may be postponed. The time counts from the first postponement. */
     boolean begin(long id) {
         if (id != switchover) {
             switchover = id;
             reason = "";
-            sinceFirst.restart();
+            sinceProgress.stop();
+            smallestBacklog = Long.MAX_VALUE;
         }
-        return sinceFirst.elapsed().compareTo(LONGEST) < 0;
+        return sinceProgress.elapsed().compareTo(LONGEST) < 0;
     }
 
-    void putOff(String why) {
+    /** A backlog that is smaller than ever before is progress. It cannot shrink forever, so the wait ends. */
+    void putOff(String why, long bytesToReplay) {
+        if (bytesToReplay < smallestBacklog - SIGNIFICANT_BYTES) {
+            smallestBacklog = bytesToReplay;
+            sinceProgress.restart();
+        }
         sinceLast.restart();
         reason = why;
     }

@@ -3,15 +3,18 @@ package io.quorate.agent.loop;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.observation.StandbyLoss;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -28,14 +31,19 @@ final class ServerRequests {
     /** A server that is up serves within seconds, unless something has to be mended that takes longer than anybody waits. */
     private static final Duration LONGEST_RETURN = Duration.ofMinutes(1);
 
+    /** These two limit the time without progress. */
     private static final Duration CHECKPOINT = Duration.ofMinutes(1);
+
     private static final Duration STOP = Duration.ofMinutes(1);
     private static final Duration END = Duration.ofSeconds(5);
+
+    private static final Set<String> HAVE_OWN_LIMIT = Set.of(NodeActions.STARTING, NodeActions.PROMOTING);
 
     private final LoopMemory memory;
     private final Stopwatch waiting;
     private final Stopwatch returning;
     private Optional<CompletableFuture<ActionResult<List<PendingRestart>>>> answer = Optional.empty();
+    private Optional<Lsn> replayed = Optional.empty();
     private boolean isComingBack;
     private boolean isToBeCloned;
     private Runnable whileDown = () -> {};
@@ -71,11 +79,11 @@ final class ServerRequests {
     }
 
     /** For the operation thread. */
-    Supplier<ActionResult<Void>> stopping(PostgresServer server) {
+    Supplier<ActionResult<Void>> stopping(PostgresServer server, StandbyLoss standbys) {
         Runnable meanwhile = whileDown;
         whileDown = () -> {};
         return () -> {
-            ActionResult<Void> stopped = stop(server);
+            ActionResult<Void> stopped = stop(server, standbys);
             if (stopped instanceof ActionResult.Done<Void>) {
                 meanwhile.run();
             }
@@ -84,9 +92,13 @@ final class ServerRequests {
     }
 
     /** What does not stop in order is ended: it is to be started again in any case. */
-    private static ActionResult<Void> stop(PostgresServer server) {
-        if (server.checkpoint(CHECKPOINT) instanceof ActionResult.Failed<Void> failed) {
-            return failed;
+    private static ActionResult<Void> stop(PostgresServer server, StandbyLoss standbys) {
+        if (server.checkpoint(CHECKPOINT, () -> standbys.lost().isEmpty())
+                instanceof ActionResult.Failed<Void> failed) {
+            return standbys.lost()
+                    .<ActionResult<Void>>map(
+                            node -> ActionResult.failed(node + " stopped streaming during the checkpoint"))
+                    .orElse(failed);
         }
         return server.stopFast(STOP) instanceof ActionResult.Failed<WalPosition> failed && !server.endAtOnce(END)
                 ? ActionResult.failed(failed.reason())
@@ -146,10 +158,7 @@ final class ServerRequests {
             end(ActionResult.failed("another primary was chosen before it has come to it"));
             return;
         }
-        // A start has a limit of its own, and ends in a failure then.
-        boolean isStarting = seen.process() == ServerProcess.DOWN
-                && memory.view().operation().isPresent();
-        returning.track(isComingBack && !isStarting);
+        trackReturn(seen);
         Duration limit = memory.view().order() == ServerRequest.REINIT ? LONGEST_LEAVING : LONGEST_WAIT;
         if (waiting.elapsed().compareTo(limit) > 0) {
             end(ActionResult.failed("it has not come to it within " + limit.toSeconds() + " s" + underWay()));
@@ -160,6 +169,18 @@ final class ServerRequests {
         } else if (returning.elapsed().compareTo(LONGEST_RETURN) > 0) {
             end(ActionResult.failed(missing(seen) + " after " + LONGEST_RETURN.toSeconds() + " s" + underWay()));
         }
+    }
+
+    /** A start and a promotion have limits of their own. A standby that is replaying WAL streams only when it has finished. */
+    private void trackReturn(ServerObservation seen) {
+        Optional<String> operation = memory.view().operation();
+        boolean isStarting = (seen.process() == ServerProcess.DOWN && operation.isPresent())
+                || operation.filter(HAVE_OWN_LIMIT::contains).isPresent();
+        boolean isReplaying = !seen.receiver().isStreaming()
+                && seen.replayLsn().isPresent()
+                && !seen.replayLsn().equals(replayed);
+        replayed = seen.replayLsn().or(() -> replayed);
+        returning.track(isComingBack && !isStarting && !isReplaying);
     }
 
     private String underWay() {

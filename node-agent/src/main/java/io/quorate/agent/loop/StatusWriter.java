@@ -16,6 +16,7 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Epoch;
@@ -30,7 +31,7 @@ import java.util.function.Supplier;
 /** Says what this node is, from what its loop saw. Pure. */
 final class StatusWriter {
     /** Followed by the reason. */
-    static final String WAITING = "switchover: waiting, because ";
+    static final String WAITING = SwitchoverActivity.WAITING;
 
     static final String CLONING = "cloning";
     static final String REWINDING = "rewinding";

@@ -9,8 +9,11 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.observation.StandbyLoss;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.log.ProposalOutcome;
@@ -24,6 +27,7 @@ import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -133,7 +137,15 @@ final class StopOperation {
         NodeId to = asked.get().to();
         long start = parts.nanoTime().getAsLong();
         ActionResult<End> ended = new HandOverOperation(
-                        parts, proposals, view, asked.get(), phase, stopped, false, request.limits())
+                        parts,
+                        proposals,
+                        view,
+                        asked.get(),
+                        phase,
+                        stopped,
+                        false,
+                        request.limits(),
+                        new ReplayLag(parts.nanoTime()))
                 .run();
         Optional<String> obstacle = obstacle(ended);
         if (obstacle.isPresent()) {
@@ -231,11 +243,17 @@ final class StopOperation {
         if (view.server().process().isPrimary() && !isDown) {
             phase.accept("stopping the node: checkpoint");
             // One that fails makes the shutdown longer, and no less orderly.
-            ActionResult<Void> unused =
-                    parts.server().checkpoint(request.limits().checkpoint());
+            StopLimit limit = request.limits().checkpoint();
+            BooleanSupplier isInTime = limit.start(parts.nanoTime());
+            StandbyLoss standbys = new StandbyLoss(parts.self(), parts.statuses()::others, parts.nanoTime());
+            ActionResult<Void> unused = parts.server()
+                    .checkpoint(
+                            limit.time(),
+                            () -> isInTime.getAsBoolean() && standbys.lost().isEmpty());
         }
         phase.accept("stopping the node: stopping PostgreSQL");
-        ActionResult<WalPosition> stop = parts.server().shutDown(request.remaining());
+        StopLimit remaining = request.remaining();
+        ActionResult<WalPosition> stop = parts.server().shutDown(remaining.time(), remaining.start(parts.nanoTime()));
         stopped.run();
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
             return isDown ? ActionResult.done() : end(failed.reason());
@@ -308,7 +326,7 @@ final class StopOperation {
      * @param news gets what happens, in words for people; from any thread
      * @param answer completes when no process of the server is left
      */
-    record Request(Stopwatch since, Duration limit, Consumer<String> news, CompletableFuture<Void> answer) {
+    record Request(Stopwatch since, StopLimit limit, Consumer<String> news, CompletableFuture<Void> answer) {
         private static final Duration LEAST = Duration.ofSeconds(1);
 
         void tell(String what) {
@@ -317,18 +335,18 @@ final class StopOperation {
 
         /** Half of the time is for what goes on while clients write, and the other for the shutdown. */
         Limits limits() {
-            Duration half = limit.dividedBy(2);
-            return new Limits(leftOf(half), half);
+            Duration half = limit.time().dividedBy(2);
+            return new Limits(leftOf(half), new StopLimit(half, limit.isFixed()));
         }
 
-        Duration remaining() {
-            return leftOf(limit);
+        StopLimit remaining() {
+            return leftOf(limit.time());
         }
 
-        /** Never less than a moment. */
-        private Duration leftOf(Duration time) {
-            Duration left = time.minus(since.elapsed());
-            return left.compareTo(LEAST) < 0 ? LEAST : left;
+        /** Returns at least a second. A limit on the time without progress is not used up by earlier steps. */
+        private StopLimit leftOf(Duration time) {
+            Duration left = limit.isFixed() ? time.minus(since.elapsed()) : time;
+            return new StopLimit(left.compareTo(LEAST) < 0 ? LEAST : left, limit.isFixed());
         }
     }
 }

@@ -12,7 +12,7 @@ import java.util.Map;
  * @param leadingFor since it became able to propose
  * @param leaseSilence since it saw the lease granted or renewed, never longer than {@code leadingFor}
  * @param vacantFor since it saw the lease end; zero while there is one, never longer than {@code leadingFor}
- * @param switchoverFor since it saw the pending switchover; zero when there is none
+ * @param switchoverFor since it saw the pending switchover begin or make progress; zero when there is none
  * @param sinceTransfer since it last tried to hand leadership over
  * @param hearing of the holder
  * @param isEagerAsked its own file asks that the cluster is founded with eager failover

@@ -48,6 +48,11 @@ public record Remarks(
                 cause, problems, Stream.concat(notes.stream(), Stream.of(note)).toList(), restartWaits, backups);
     }
 
+    /** Returns the note about the progress of the long operation that is running. */
+    public Optional<String> progress() {
+        return notes.stream().filter(note -> note.contains(IN_PROGRESS)).findFirst();
+    }
+
     /** All in one list, as agents tell it that know nothing else. */
     public List<String> all() {
         return Stream.of(cause.stream(), problems.stream(), notes.stream())

@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class GiveBack {
     private static final Logger LOG = LoggerFactory.getLogger(GiveBack.class);
+
+    /** These limit the time without progress. */
     private static final Duration CHECKPOINT = Duration.ofSeconds(30);
+
     private static final Duration STOP = Duration.ofSeconds(60);
     private static final Duration END = Duration.ofSeconds(5);
 
@@ -63,7 +66,7 @@ public final class GiveBack {
         boolean isThere = !processes.all().isEmpty();
         if (isThere) {
             // One that fails makes the shutdown longer, and no less orderly. Clients write on meanwhile.
-            ActionResult<Void> unused = server.checkpoint(CHECKPOINT);
+            ActionResult<Void> unused = server.checkpoint(CHECKPOINT, isWanted);
         }
         if (!isWanted.getAsBoolean()) {
             return ActionResult.done(false);

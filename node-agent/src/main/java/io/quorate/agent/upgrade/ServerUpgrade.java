@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 public final class ServerUpgrade implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerUpgrade.class);
 
-    /** Of a database that is copied and restored by a program of PostgreSQL's: whoever has asked watches it. */
-    private static final Duration LONGEST = Duration.ofDays(2);
+    /** Limits the time in which neither the programs nor their temporary servers do any work. So does {@link #CHECK}. */
+    private static final Duration LONGEST_STALL = Duration.ofHours(2);
 
     private static final Duration CHECK = Duration.ofMinutes(30);
 
@@ -91,7 +91,7 @@ public final class ServerUpgrade implements AutoCloseable {
         asked.phases().accept("checking " + self);
         boolean isLong = asked.order().restore().isPresent() && !isTrial;
         ActionResult<List<String>> prepared =
-                server.prepare(asked.order(), isTrial, asked.phases(), isLong ? LONGEST : CHECK);
+                server.prepare(asked.order(), isTrial, asked.phases(), isLong ? LONGEST_STALL : CHECK);
         if (prepared instanceof ActionResult.Failed<List<String>> failed) {
             return ActionResult.failed(failed.reason());
         }
@@ -125,7 +125,7 @@ public final class ServerUpgrade implements AutoCloseable {
         ClusterState state = log.applied().state();
         Epoch epoch = state.lastEpoch();
         tell(asked, operation, work(asked.order()));
-        ActionResult<NewSystem> made = server.make(asked.order(), LONGEST);
+        ActionResult<NewSystem> made = server.make(asked.order(), LONGEST_STALL);
         if (made instanceof ActionResult.Failed<NewSystem> failed) {
             return Optional.of(failed.reason());
         }

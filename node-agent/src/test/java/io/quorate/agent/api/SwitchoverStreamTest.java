@@ -91,6 +91,31 @@ final class SwitchoverStreamTest {
     }
 
     @Test
+    void a_lease_that_expires_during_a_switchover_is_named_in_the_result() {
+        switchover();
+        awaitPhase("accepted");
+        agent.see(cluster.vacant(false));
+        awaitPhase("released");
+
+        agent.see(cluster.lease(C, 8).promoted(C, 8, 6).ended(REQUEST, false, "node-c was promoted instead"));
+        awaitCompleted();
+
+        assertThat(progress.told.get(progress.told.size() - 1).getDetail())
+                .isEqualTo("node-c was promoted instead; the lease of node-a expired during the switchover");
+    }
+
+    @Test
+    void a_primary_that_reports_the_expiry_of_its_lease_is_not_named_as_primary() {
+        switchover();
+        awaitPhase("accepted");
+
+        agent.see(cluster.ended(REQUEST, false, "the lease of node-a expired during the switchover"));
+        awaitCompleted();
+
+        assertThat(progress.told.get(progress.told.size() - 1).getPrimary()).isEmpty();
+    }
+
+    @Test
     void a_failover_is_told_until_the_promotion() {
         agent.see(cluster.vacant(false));
         agent.callLater()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.cli.DataDirectoryWork.Report;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.RestorePoint;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,7 +13,6 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -207,6 +207,7 @@ class AgentCliTest {
 
         dataDirectories.isDone = false;
         assertThat(run("stop", "--config", file.toString())).isEqualTo(AgentExit.PRECONDITION.code());
+        assertThat(out.toString()).contains("stopped node-a unless it stalls for 60 s");
         assertThat(run("stop", "--config", file.toString(), "--timeout", "0")).isEqualTo(AgentExit.USAGE.code());
         assertThat(err.toString()).contains("--timeout: 0 is not between 1 and 3600");
     }
@@ -300,8 +301,9 @@ class AgentCliTest {
         }
 
         @Override
-        public boolean stop(AgentConfig config, Duration limit, Consumer<String> news) {
-            news.accept("stopped " + config.node() + " within " + limit.toSeconds() + " s");
+        public boolean stop(AgentConfig config, StopLimit limit, Consumer<String> news) {
+            news.accept("stopped " + config.node() + (limit.isFixed() ? " within " : " unless it stalls for ")
+                    + limit.time().toSeconds() + " s");
             return isDone;
         }
     }

@@ -1,15 +1,15 @@
 package io.quorate.agent.cli;
 
 import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.RestorePoint;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 final class LocalNothing implements DataDirectoryWork {
     @Override
-    public boolean stop(AgentConfig config, Duration limit, Consumer<String> news) {
+    public boolean stop(AgentConfig config, StopLimit limit, Consumer<String> news) {
         return true;
     }
 

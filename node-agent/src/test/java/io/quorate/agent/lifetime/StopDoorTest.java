@@ -3,6 +3,7 @@ package io.quorate.agent.lifetime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.lifetime.StopCall.Outcome;
+import io.quorate.agent.observation.StopLimit;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -47,7 +48,7 @@ class StopDoorTest {
     void who_asks_hears_what_happens_and_how_it_ends() throws Exception {
         CompletableFuture<Outcome> answer = ask(news);
         StopOrder order = nextOrder();
-        assertThat(order.limit()).isEqualTo(LIMIT);
+        assertThat(order.limit()).isEqualTo(StopLimit.withoutProgress(LIMIT));
 
         order.tell("handed over");
         order.failed("a process\nis left");
@@ -92,6 +93,16 @@ class StopDoorTest {
     }
 
     @Test
+    void the_request_of_an_older_caller_is_a_fixed_limit_and_an_older_agent_can_read_ours() throws Exception {
+        try (TimedLines caller = connect()) {
+            caller.write("60");
+            assertThat(nextOrder().limit()).isEqualTo(StopLimit.fixed(Duration.ofSeconds(60)));
+        }
+        assertThat(StopDoor.request(StopLimit.withoutProgress(Duration.ofSeconds(60))))
+                .matches("[0-9]{1,6}");
+    }
+
+    @Test
     void the_end_names_the_process_that_is_about_to_end() throws Exception {
         try (TimedLines caller = connect()) {
             caller.write("5");
@@ -104,10 +115,12 @@ class StopDoorTest {
     @Test
     void without_an_agent_that_is_told_also_where_a_killed_one_has_left_its_socket() throws Exception {
         door.close();
-        assertThat(new StopCall(state).ask(LIMIT, news::add)).isEqualTo(Outcome.NO_AGENT);
+        assertThat(new StopCall(state).ask(StopLimit.withoutProgress(LIMIT), news::add))
+                .isEqualTo(Outcome.NO_AGENT);
 
         Files.createFile(StopDoor.in(state));
-        assertThat(new StopCall(state).ask(LIMIT, news::add)).isEqualTo(Outcome.NO_AGENT);
+        assertThat(new StopCall(state).ask(StopLimit.withoutProgress(LIMIT), news::add))
+                .isEqualTo(Outcome.NO_AGENT);
         door = StopDoor.open(state, orders::add);
         CompletableFuture<Outcome> answer = ask(news);
         nextOrder().failed("heard");
@@ -121,7 +134,7 @@ class StopDoorTest {
             agent.bind(UnixDomainSocketAddress.of(StopDoor.in(state)));
             CompletableFuture<Outcome> answer = ask(news);
             try (TimedLines caller = new TimedLines(agent.accept())) {
-                assertThat(caller.next(LIMIT)).contains("30");
+                assertThat(caller.next(LIMIT)).contains("030");
                 caller.write("- handing over");
             }
 
@@ -143,7 +156,7 @@ class StopDoorTest {
     private CompletableFuture<Outcome> ask(List<String> heard) {
         return CompletableFuture.supplyAsync(() -> {
             try {
-                return new StopCall(state).ask(LIMIT, heard::add);
+                return new StopCall(state).ask(StopLimit.withoutProgress(LIMIT), heard::add);
             } catch (InterruptedException e) {
                 throw new AssertionError(e);
             }

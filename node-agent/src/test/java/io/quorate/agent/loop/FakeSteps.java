@@ -28,6 +28,8 @@ final class FakeSteps {
         KEEP_SLOTS,
         /** Asked to wait for other standbys, and nothing has been changed yet. */
         APPLY_SYNC,
+        /** In the checkpoint before a planned stop, while clients still write. */
+        CHECKPOINT,
         /** Clients are out, and nothing has been shut down yet. */
         SHUT_DOWN,
         /** Down after a fast stop, and its caller has not been told yet. */

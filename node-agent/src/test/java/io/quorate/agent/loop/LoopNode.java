@@ -10,6 +10,7 @@ import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
@@ -151,7 +152,7 @@ final class LoopNode {
 
     /** As an operator on this machine. */
     CompletableFuture<Void> stop(Duration limit, List<String> news) {
-        return agent.orElseThrow().loop().stopServer(limit, news::add);
+        return agent.orElseThrow().loop().stopServer(StopLimit.fixed(limit), news::add);
     }
 
     /** As whoever finds that this node cannot take part any more. */

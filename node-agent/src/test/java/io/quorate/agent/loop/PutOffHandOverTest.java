@@ -11,10 +11,13 @@ class PutOffHandOverTest {
     private final PutOffHandOver handOver = new PutOffHandOver(() -> now);
 
     @Test
-    void the_time_of_the_first_attempt_counts_also_where_its_checkpoint_took_long() {
+    void a_long_checkpoint_does_not_use_up_the_time_for_postponements() {
         assertThat(handOver.begin(1)).isTrue();
-        pass(Duration.ofSeconds(26));
-        handOver.putOff("a session stays");
+        pass(Duration.ofMinutes(5));
+        handOver.putOff("a session stays", 0);
+        pass(Duration.ofSeconds(24));
+        assertThat(handOver.begin(1)).isTrue();
+        handOver.putOff("a session stays", 0);
         pass(Duration.ofSeconds(1));
 
         assertThat(handOver.begin(1)).isFalse();
@@ -22,9 +25,22 @@ class PutOffHandOverTest {
     }
 
     @Test
+    void a_switchover_waits_for_as_long_as_the_target_catches_up() {
+        for (long megabytes = 1000; megabytes > 0; megabytes -= 100) {
+            assertThat(handOver.begin(1)).isTrue();
+            handOver.putOff("the target is behind", megabytes << 20);
+            pass(Duration.ofSeconds(20));
+        }
+        handOver.putOff("the target is behind", 200 << 20);
+        pass(Duration.ofSeconds(20));
+
+        assertThat(handOver.begin(1)).isFalse();
+    }
+
+    @Test
     void the_next_switchover_has_all_the_time_and_nothing_to_tell() {
         assertThat(handOver.begin(1)).isTrue();
-        handOver.putOff("a session stays");
+        handOver.putOff("a session stays", 0);
         pass(Duration.ofMinutes(1));
 
         assertThat(handOver.begin(2)).isTrue();
@@ -37,7 +53,7 @@ class PutOffHandOverTest {
         memory.operationStarted("switchover", false);
         assertThat(memory.beginHandOver(1)).isTrue();
         assertThat(memory.view().operation()).contains("switchover");
-        memory.handedOver(1, new HandOverOperation.End.PutOff("a session stays"));
+        memory.handedOver(1, new HandOverOperation.End.PutOff("a session stays", 0));
         memory.operationSucceeded();
         pass(Duration.ofSeconds(1));
 

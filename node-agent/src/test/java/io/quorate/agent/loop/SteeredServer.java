@@ -1,7 +1,13 @@
 package io.quorate.agent.loop;
 
 import io.quorate.agent.loop.FakeSteps.Step;
+import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.model.NodeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /** Where a test holds a fake server, breaks it, or cuts it off. */
 abstract class SteeredServer extends CountedServer {
@@ -10,9 +16,32 @@ abstract class SteeredServer extends CountedServer {
     final FakeHang hang = new FakeHang();
     final FakeSenders senders = new FakeSenders();
 
+    private volatile List<String> progress = List.of();
+
     SteeredServer(FakeServers world, NodeId node) {
         super(world);
         steps = new FakeSteps(node.name(), freeze);
+    }
+
+    /** Sets the progress notes. A recovery advances while there is one. */
+    final void report(String... notes) {
+        progress = List.of(notes);
+    }
+
+    @Override
+    public final Remarks remarks() {
+        return new Remarks(Optional.empty(), problems(), progress, false);
+    }
+
+    @Override
+    public final boolean isRecoveryAdvancing() {
+        return !progress.isEmpty();
+    }
+
+    @Override
+    public final ActionResult<Void> checkpoint(Duration deadline, BooleanSupplier mayContinue) {
+        boolean fails = steps.pass(Step.CHECKPOINT).isPresent() || !mayContinue.getAsBoolean();
+        return fails ? ActionResult.failed("checkpoint: cancelled") : checkpoint(deadline);
     }
 
     /** The next call that comes to this step waits there. */

@@ -4,6 +4,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
+import io.quorate.client.cli.invocation.ProgressWait;
 import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.BackupText;
 import io.quorate.client.render.RestartText;
@@ -43,7 +44,8 @@ final class BackupRun {
 
     private Outcome<UpgradeProgress> run(
             ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
-        return client.backups().run(status, node, request, this::tell, invocation.timeout(LONGEST));
+        ProgressWait wait = invocation.progressWait(LONGEST);
+        return wait.call(timeout -> client.backups().run(status, node, request, wait.counting(this::tell), timeout));
     }
 
     private void tell(UpgradeProgress progress) {

@@ -154,8 +154,13 @@ public final class RestoreCommand implements Callable<Integer> {
     private ExitCode restore(ClusterClient client, ClusterStatus status, WantedState wanted) {
         Timeouts since = Timeouts.of(invocation.timeout(LONGEST));
         return invocation.report(
-                client.upgrade(
-                        status, request(wanted, false), progress -> tell(progress, since), invocation.timeout(LONGEST)),
+                invocation
+                        .progressWait(LONGEST)
+                        .call(
+                                client,
+                                status.getPrimary(),
+                                timeout -> client.upgrade(
+                                        status, request(wanted, false), progress -> tell(progress, since), timeout)),
                 last -> {
                     long elapsed = since.elapsed().toMillis();
                     invocation.result(

@@ -49,7 +49,7 @@ public final class GlobalOptions {
             description =
                     "Give up after this time, the search for the agents included: seconds, or with a unit as in 500ms or 2m. "
                             + "Standard: 3 s for questions, 10 s for pause and resume, 20 s for reload, "
-                            + "120 s for switchover, failover and each node of a restart, a day for reinit, "
+                            + "120 s without progress for switchover, failover and each node of a restart, a day for reinit, "
                             + "60 s for wait and for the primary after recover-quorum.")
     @Nullable
     Duration timeout;

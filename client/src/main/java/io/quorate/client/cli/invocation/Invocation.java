@@ -113,6 +113,21 @@ public final class Invocation {
         return options.timeout == null ? standard : options.timeout;
     }
 
+    /** Waits for the rest of {@code --timeout} if it was given, and otherwise until there has been no progress for this long. */
+    public ProgressWait progressWait(Duration stall) {
+        return new ProgressWait(timeout(stall), options.timeout != null, this::progress);
+    }
+
+    /** Does the same for a step that the command repeats: each has all of {@code --timeout}. */
+    public ProgressWait progressWaitOfEach(Duration stall) {
+        return new ProgressWait(timeoutOfEach(stall), options.timeout != null, this::progress);
+    }
+
+    /** Does the same for a check before the operation, which a short {@code --timeout} does not limit: see {@link #atLeast}. */
+    public ProgressWait progressWaitAtLeast(Duration stall) {
+        return new ProgressWait(atLeast(stall), options.timeout != null, this::progress);
+    }
+
     /** For a question on the way to a result that is waited for: a short time that was typed is one for the waiting. */
     public Duration atLeast(Duration standard) {
         Duration left = timeout(standard);

@@ -5,6 +5,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.cli.invocation.Confirmation;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
+import io.quorate.client.cli.invocation.ProgressWait;
 import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.cli.invocation.Timeouts;
@@ -35,7 +36,7 @@ import picocli.CommandLine.Spec;
         })
 public final class ReleaseCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
-    /** A primary may take a minute to stop in order. */
+    /** Limits the time without progress. The primary gives up on its shutdown after a minute without progress. */
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private final Invocation invocation;
@@ -119,6 +120,7 @@ public final class ReleaseCommand implements Callable<Integer> {
     /** The agents leave soon after the end: who asks too late gets no answer. */
     private ExitCode await(ClusterClient client, ClusterRelease begun, Optional<String> directory, Timeouts patience) {
         ClusterRelease seen = begun;
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
         boolean isKnown;
         do {
             Optional<ClusterStatus> now =
@@ -135,7 +137,8 @@ public final class ReleaseCommand implements Callable<Integer> {
             seen = now.filter(ClusterStatus::hasRelease)
                     .map(ClusterStatus::getRelease)
                     .orElse(seen);
-        } while (!seen.getIsFinished() && patience.rest());
+            now.ifPresent(status -> wait.observe(status, begun.getHolder()));
+        } while (!seen.getIsFinished() && wait.rest());
         return tell(seen, isKnown, directory, patience);
     }
 

@@ -5,6 +5,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.cli.invocation.Confirmation;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
+import io.quorate.client.cli.invocation.ProgressWait;
 import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.render.SwitchoverText;
 import io.quorate.proto.v1.ClusterStatus;
@@ -60,7 +61,8 @@ final class Steps {
     }
 
     ExitCode follow(Command command) {
-        Outcome<SwitchoverProgress> outcome = command.run(this::tell, invocation.timeout(TIMEOUT));
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
+        Outcome<SwitchoverProgress> outcome = wait.call(timeout -> command.run(wait.counting(this::tell), timeout));
         return invocation.report(outcome, last -> {
             invocation.result(() -> text.json(last), () -> text.result(last));
             if (!last.getSucceeded()) {

@@ -4,6 +4,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
+import io.quorate.client.cli.invocation.ProgressWait;
 import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.RestartText;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** Restarts one node after the other, each as soon as the cluster can do without it. The first that does not come back ends it. */
 final class RollingRestart {
@@ -149,10 +151,15 @@ final class RollingRestart {
         if (isSwitchedOver(node)) {
             return switchOver(node, timeout).then(last -> switchedOver(node, last));
         }
-        return client.restart(status, node, request(false), timeout).map(reply -> {
-            tell("restarted", node + (plan.primary().equals(Optional.of(node)) ? " writes again" : " streams again"));
-            return DONE;
-        });
+        return invocation
+                .progressWaitOfEach(TIMEOUT)
+                .call(client, node, limit -> client.restart(status, node, request(false), limit))
+                .map(reply -> {
+                    tell(
+                            "restarted",
+                            node + (plan.primary().equals(Optional.of(node)) ? " writes again" : " streams again"));
+                    return DONE;
+                });
     }
 
     /**
@@ -161,11 +168,17 @@ final class RollingRestart {
      */
     private Outcome<SwitchoverProgress> switchOver(String node, Duration timeout) {
         Timeouts patience = Timeouts.of(timeout);
-        Outcome<SwitchoverProgress> last = client.switchover(switchover(false), this::tell, timeout);
+        Outcome<SwitchoverProgress> last = switchOverOnce();
         while (last instanceof Outcome.Refused<SwitchoverProgress> && patience.rest()) {
-            last = awaitPossible(node).then(ready -> client.switchover(switchover(false), this::tell, timeout));
+            last = awaitPossible(node).then(ready -> switchOverOnce());
         }
         return last;
+    }
+
+    private Outcome<SwitchoverProgress> switchOverOnce() {
+        ProgressWait wait = invocation.progressWaitOfEach(TIMEOUT);
+        Consumer<SwitchoverProgress> phases = wait.counting(this::tell);
+        return wait.call(timeout -> client.switchover(switchover(false), phases, timeout));
     }
 
     /** A server that does not start with new settings is started with earlier ones: the next nodes would fare no better. */
@@ -198,10 +211,10 @@ final class RollingRestart {
         if (!last.getSucceeded()) {
             return new Outcome.Refused<>("the switchover has failed: " + last.getDetail());
         }
-        Timeouts patience = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
+        ProgressWait patience = invocation.progressWaitOfEach(TIMEOUT);
         List<String> missing;
         do {
-            missing = missing(node, patience.forOne(QUESTION));
+            missing = missing(node, patience);
         } while (!missing.isEmpty() && patience.rest());
         if (!missing.isEmpty()) {
             return new Outcome.Refused<>("after the switchover " + String.join("; ", missing));
@@ -210,10 +223,12 @@ final class RollingRestart {
         return new Outcome.Done<>(DONE);
     }
 
-    private List<String> missing(String node, Duration limit) {
-        return client.status(limit) instanceof Outcome.Done<ClusterStatus> now
-                ? Shortfall.of(now.value(), AwaitedState.parse("streaming=" + node))
-                : List.of("no agent answers");
+    private List<String> missing(String node, ProgressWait wait) {
+        if (!(client.status(wait.forOne(QUESTION)) instanceof Outcome.Done<ClusterStatus> now)) {
+            return List.of("no agent answers");
+        }
+        wait.observe(now.value(), node);
+        return Shortfall.of(now.value(), AwaitedState.parse("streaming=" + node));
     }
 
     private static SwitchoverRequest switchover(boolean isDryRun) {

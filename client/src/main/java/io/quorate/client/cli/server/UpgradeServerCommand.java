@@ -17,6 +17,7 @@ import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -98,8 +99,13 @@ public final class UpgradeServerCommand implements Callable<Integer> {
             return ExitCode.REFUSED;
         }
         Timeouts patience = Timeouts.of(invocation.timeout(UPGRADE));
-        Outcome<UpgradeProgress> outcome = client.upgrade(
-                status, request(false), progress -> tell(progress, patience), invocation.timeout(UPGRADE));
+        Outcome<UpgradeProgress> outcome = invocation
+                .progressWait(UPGRADE)
+                .call(
+                        client,
+                        status.getPrimary(),
+                        timeout ->
+                                client.upgrade(status, request(false), progress -> tell(progress, patience), timeout));
         return invocation.report(outcome, last -> {
             long elapsed = patience.elapsed().toMillis();
             invocation.result(
@@ -114,7 +120,17 @@ public final class UpgradeServerCommand implements Callable<Integer> {
             return List.of("there is no primary");
         }
         List<String> found = new ArrayList<>();
-        client.checkUpgrade(status, new TreeSet<>(RollPlan.dataNodes(status)), request(true), invocation.atLeast(CHECK))
+        var answers = invocation
+                .progressWaitAtLeast(CHECK)
+                .call(
+                        client,
+                        status.getPrimary(),
+                        timeout -> new Outcome.Done<>(client.checkUpgrade(
+                                status, new TreeSet<>(RollPlan.dataNodes(status)), request(true), timeout)));
+        if (!(answers instanceof Outcome.Done<SortedMap<String, Outcome<UpgradeProgress>>> done)) {
+            return answers.obstacle().stream().toList();
+        }
+        done.value()
                 .forEach((node, answer) -> answer.obstacle()
                         .ifPresent(
                                 reason -> found.add(reason.startsWith(node + ": ") ? reason : node + ": " + reason)));

@@ -6,6 +6,7 @@ import io.quorate.agent.decision.Obstacle;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
@@ -195,7 +196,7 @@ final class ClusterProblems {
         Optional<Duration> pending =
                 vantage.switchoverPendingFor().filter(duration -> duration.compareTo(LONG_PENDING) > 0);
         return view.state().switchover().stream()
-                .filter(switchover -> pending.isPresent())
+                .filter(switchover -> pending.isPresent() && !SwitchoverActivity.isInLongCheckpoint(view))
                 .map(switchover -> Finding.ofCluster(
                         Harm.WRITES_WAIT,
                         Wording.word(switchover.kind()) + " " + switchover.id() + " to " + switchover.to()

@@ -4,6 +4,7 @@ import io.quorate.agent.process.ProcessWork;
 import io.quorate.agent.process.Progress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -71,8 +72,8 @@ public final class Deadline {
      */
     public static Deadline afterIdleProgram(Duration limit) {
         AtomicReference<Optional<ProcessHandle>> program = new AtomicReference<>(Optional.empty());
-        Progress work =
-                new ProcessWork(() -> program.get().map(ProcessWork::treeOf).orElse(List.of()));
+        Progress work = new ProcessWork(() ->
+                Objects.requireNonNull(program.get()).map(ProcessWork::treeOf).orElse(List.of()));
         return new Deadline(limit, Optional.of(work), started -> program.set(Optional.of(started)), Optional.empty());
     }
 

@@ -62,17 +62,17 @@ final class PromotableStandby {
 
     private static void awaitReplay(ServerSession session, BooleanSupplier isLeaseSafe, ServerWork work)
             throws SQLException, OperationFailed, InterruptedException {
-        AtomicReference<Optional<Lsn>> last = new AtomicReference<>(Optional.empty());
-        Deadline patience = work.extend(Deadline.afterStall(LONGEST_STANDSTILL, last::get));
+        AtomicReference<Lsn> last = new AtomicReference<>();
+        Deadline patience = work.extend(Deadline.afterStall(LONGEST_STANDSTILL, () -> Optional.ofNullable(last.get())));
         // What is delayed on purpose is replayed at once when a promotion is asked for: such a standby is promoted only
         // where somebody names it.
         for (SessionLook look = promotable(session);
                 !look.isLocalReplayFinished() && !look.isReplayDelayed();
                 look = promotable(session)) {
-            last.set(look.replayLsn());
+            look.replayLsn().ifPresent(last::set);
             if (patience.hasPassed()) {
                 throw new OperationFailed("not promoted: the replay has stood still at "
-                        + last.get().map(Lsn::toString).orElse("an unknown place") + " for "
+                        + look.replayLsn().map(Lsn::toString).orElse("an unknown place") + " for "
                         + LONGEST_STANDSTILL.toSeconds()
                         + " s");
             }

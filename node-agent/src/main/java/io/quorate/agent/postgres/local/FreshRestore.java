@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 
 /** Puts a backup into the place of this node's data before there are any. They become those of an ordinary server, which a founding can adopt. */
 public final class FreshRestore {
-    private static final Duration LONGEST = Duration.ofDays(2);
+    private static final Duration LONGEST_STALL = Duration.ofHours(2);
     private static final Duration TO_END = Duration.ofSeconds(10);
 
     private final ServerContext on;
@@ -35,7 +35,7 @@ public final class FreshRestore {
     /** Returns what was done, for people. An attempt that was broken off is made again from its beginning. */
     public ActionResult<List<String>> run(Consumer<String> phases) throws InterruptedException {
         try {
-            return ActionResult.done(restore(phases, Deadline.in(LONGEST)));
+            return ActionResult.done(restore(phases, Deadline.afterIdleProgram(LONGEST_STALL)));
         } catch (OperationFailed e) {
             return ActionResult.failed("restore: " + e.getMessage());
         } catch (IOException e) {

@@ -4,15 +4,22 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.Problems;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.rejoin.UpgradeCheck;
 import io.quorate.agent.postgres.rejoin.UpgradePlaces;
 import io.quorate.agent.postgres.rejoin.UpgradeRun;
+import io.quorate.agent.process.DataDirectoryProcesses;
+import io.quorate.agent.process.ProcessWork;
+import io.quorate.agent.process.Progress;
+import io.quorate.agent.process.ServerProcesses;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Of the PostgreSQL on this machine. */
 final class LocalUpgrade implements MajorUpgrade {
@@ -30,7 +37,7 @@ final class LocalUpgrade implements MajorUpgrade {
     @Override
     public ActionResult<List<String>> prepare(
             UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit) {
-        return server.attempt("check the " + name(order), limit, deadline -> {
+        return whileWorking("check the " + name(order), name(order) + " check", limit, deadline -> {
             List<String> obstacles = new UpgradeCheck(on, order).obstacles(deadline);
             if (!obstacles.isEmpty() || !isPrimary()) {
                 return obstacles;
@@ -42,6 +49,23 @@ final class LocalUpgrade implements MajorUpgrade {
             }
             return refusals;
         });
+    }
+
+    /** pg_upgrade and a restore mostly wait for temporary servers, which are not their descendants, so those are measured too. */
+    private <T> ActionResult<T> whileWorking(String operation, String shownAs, Duration stall, Attempts.Step<T> step) {
+        List<ServerProcesses> servers = Stream.of(
+                        on.files().upgrading(), on.files().beforeUpgrade())
+                .<ServerProcesses>map(DataDirectoryProcesses::new)
+                .toList();
+        ProcessWork work = new ProcessWork(
+                () -> servers.stream().flatMap(each -> each.all().stream()).toList());
+        try (Problems.ProgressNote note = on.problems().progressOf(shownAs)) {
+            Progress shown = note.showing(work, () -> (work.bytesWritten() >> 20) + " MB written by temporary servers");
+            return server.attempt(
+                    operation,
+                    stall,
+                    fixed -> step.run(Deadline.afterIdleProgram(stall).extendedBy(shown)));
+        }
     }
 
     private static String name(UpgradeOrder order) {
@@ -56,7 +80,7 @@ final class LocalUpgrade implements MajorUpgrade {
 
     @Override
     public ActionResult<NewSystem> make(UpgradeOrder order, Duration limit) {
-        return server.attempt(name(order), limit, deadline -> new UpgradeRun(on, order).make(deadline));
+        return whileWorking(name(order), name(order), limit, deadline -> new UpgradeRun(on, order).make(deadline));
     }
 
     @Override

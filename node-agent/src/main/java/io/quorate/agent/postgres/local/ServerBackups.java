@@ -64,9 +64,10 @@ public final class ServerBackups {
         T run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;
     }
 
+    /** @param limit how long the programs that the work runs may be idle */
     private static <T> T attempt(Duration limit, Work<T> work) throws IOException, InterruptedException {
         try {
-            return work.run(Deadline.in(limit));
+            return work.run(Deadline.afterIdleProgram(limit));
         } catch (OperationFailed | SQLException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -120,7 +121,11 @@ final class PacedCheckpoint implements AutoCloseable {
         on.live()
                 .writeTemporary(ConfigText.setting(TARGET, String.format(Locale.ROOT, "%.9f", target))
                         + ConfigText.setting("checkpoint_flush_after", "256kB"));
-        String unused = on.programs().output("pg_ctl", List.of("kill", "HUP", checkpointer), deadline);
+        List<String> signal = List.of("/bin/sh", "-c", "kill -HUP " + checkpointer);
+        ProgramRun run = on.programs().other(signal, deadline, line -> {});
+        if (!run.isSuccess()) {
+            throw new OperationFailed("could not signal the checkpointer: sh " + run.summary());
+        }
     }
 
     /** Reloads the whole server, because another reload may have passed the temporary values to every process. */

@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.DataDirectoryProcesses;
 import io.quorate.agent.process.FileTree;
+import io.quorate.agent.process.ProcessWork;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.RawText;
 import io.quorate.agent.process.ServerProcesses;
@@ -46,6 +47,9 @@ final class ScratchServer {
     /** From this release on. */
     private static final int READS_AHEAD = 15;
 
+    /** For {@code pg_ctl -t}: a year. The deadline of the operation limits the wait instead. */
+    private static final String NO_TIMEOUT = "31536000";
+
     private static final Duration TO_OPEN = Duration.ofMinutes(2);
     private static final Duration TO_END = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(200);
@@ -67,6 +71,7 @@ final class ScratchServer {
     private final Use use;
     private final Path work;
     private final ServerProcesses processes;
+    private final ProcessWork serverWork;
     /** As the backup has it: pg_resetwal forgets some of it. */
     private Optional<ControlData> first = Optional.empty();
     /** Raw lines of the file that ALTER SYSTEM writes. */
@@ -78,6 +83,7 @@ final class ScratchServer {
         this.use = use;
         this.work = on.files().state().resolve(use.name().toLowerCase(Locale.ROOT));
         this.processes = new DataDirectoryProcesses(data);
+        this.serverWork = new ProcessWork(processes::all);
     }
 
     /** Those of the release that the restored data have: the present data may have another, or be out of their place. */
@@ -97,7 +103,10 @@ final class ScratchServer {
             throws IOException, OperationFailed, InterruptedException {
         PostgresPrograms programs = programs(deadline);
         start(supply, deadline);
-        await(failure, deadline, () -> programs.controlData(data, deadline).isInProduction());
+        await(
+                failure,
+                whileWorking(deadline),
+                () -> programs.controlData(data, deadline).isInProduction());
         await(failure, deadline.atMost(TO_OPEN), () -> ask("SELECT 1", deadline).isPresent());
     }
 
@@ -111,11 +120,10 @@ final class ScratchServer {
         keepOnlyRecovery();
         String options = "-c config_file="
                 + WalSupply.quoted(work.resolve("postgresql.conf").toString());
-        String seconds = String.valueOf(deadline.remainingSeconds());
         ProgramRun run = programs.run(
                 "pg_ctl",
-                List.of("start", "-D", data.toString(), "-w", "-t", seconds, "-l", log().toString(), "-o", options),
-                deadline);
+                List.of("start", "-D", data.toString(), "-w", "-t", NO_TIMEOUT, "-l", log().toString(), "-o", options),
+                whileWorking(deadline));
         if (run.isTimedOut() || Files.notExists(log())) {
             throw new OperationFailed("the restored data do not start: pg_ctl " + run.summary());
         }
@@ -185,6 +193,11 @@ final class ScratchServer {
         }
     }
 
+    /** The server is not a descendant of the programs that wait for it, so its work is measured separately. */
+    private Deadline whileWorking(Deadline deadline) {
+        return deadline.extendedBy(serverWork);
+    }
+
     /** The last segment that its supply names has been replayed to its end. */
     boolean hasReplayedAll() {
         return WalSupply.isReplayed(work);
@@ -234,7 +247,7 @@ final class ScratchServer {
                 "--port=" + use.port,
                 "--username=" + on.settings().superuser()));
         all.addAll(arguments);
-        return programs(deadline).run(program, all, deadline);
+        return programs(deadline).run(program, all, whileWorking(deadline));
     }
 
     /** Empty while it lets no session begin. */
@@ -245,9 +258,11 @@ final class ScratchServer {
 
     /** In order. */
     void stop(Deadline deadline) throws OperationFailed, InterruptedException {
-        String seconds = String.valueOf(deadline.remainingSeconds());
         String unused = programs(deadline)
-                .output("pg_ctl", List.of("stop", "-D", data.toString(), "-m", "fast", "-w", "-t", seconds), deadline);
+                .output(
+                        "pg_ctl",
+                        List.of("stop", "-D", data.toString(), "-m", "fast", "-w", "-t", NO_TIMEOUT),
+                        whileWorking(deadline));
     }
 
     /** Ends it at once, also one that an earlier agent has started. The data are as if another server had used them. */
