@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -39,7 +38,7 @@ class RejoinUnderLoadIT {
     @Test
     @Timeout(value = 2, unit = TimeUnit.HOURS)
     void the_former_primary_streams_again_without_a_clone_after_every_failover(@TempDir Path logs) throws Exception {
-        try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
             cluster.awaitWhole(LocalCluster.STANDS);
             cluster.succeed(
                     "clusterctl",
@@ -71,11 +70,7 @@ class RejoinUnderLoadIT {
         AgentLog log = AgentLog.of(cluster.node(former));
         List<AgentLog> all =
                 cluster.names().stream().map(cluster::node).map(AgentLog::of).toList();
-        crashWithUnsentWal(cluster, former);
-        cluster.await(
-                "another node is primary",
-                STEP,
-                status -> status.primary().filter(node -> !node.equals(former)).isPresent());
+        RejoinFaultsIT.crashWithUnsentWal(cluster, former);
         load.keepRunning();
         long start = System.nanoTime();
         cluster.start(former);
@@ -88,19 +83,6 @@ class RejoinUnderLoadIT {
             assertThat(each.contains("CLONE")).as("cloned: %s", each.since()).isFalse();
         }
         return isRewound;
-    }
-
-    /** Stops the WAL senders first, so that the primary always has WAL that no standby has received. */
-    private static void crashWithUnsentWal(LocalCluster cluster, String primary) throws SQLException {
-        try (ServerProbe probe = cluster.probe(primary)) {
-            cluster.processes(primary).postgres().stream()
-                    .filter(pid -> NodeProcesses.commandLine(pid).contains("walsender"))
-                    .forEach(pid -> NodeProcesses.signal("STOP", pid));
-            assertThat(probe.value("SELECT set_config('synchronous_commit', 'local', true)"
-                            + " || pg_logical_emit_message(true, 'test', 'only here')"))
-                    .startsWith("local");
-        }
-        cluster.crash(primary, "host");
     }
 
     private static void assertSameBalances(LocalCluster cluster) throws SQLException {

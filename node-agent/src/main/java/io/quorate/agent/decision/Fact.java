@@ -106,7 +106,7 @@ public enum Fact {
             "its interrupted rewind can be resumed",
             (view, sync) -> view.memory().canResumeRewind()
                     && view.server().dataDirectory() == DataDirectory.UNFINISHED
-                    && view.server().process() == ServerProcess.DOWN),
+                    && (view.server().process() == ServerProcess.DOWN || NodeFactsReader.isRecoveringFromRewind(view))),
     FENCE_STANDS(Scope.EVERYBODY, "", (view, sync) -> view.server().fenceStands()),
     ADMITS_CLIENTS(Scope.HOLDER, "", (view, sync) -> view.server().admitsClients()),
     SLOTS_DUE(Scope.HOLDER, "", (view, sync) -> view.memory().slotsAreDue()),

@@ -12,6 +12,7 @@ import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.ServerProcess;
 import io.quorate.consensus.model.Promotion;
 import java.time.Duration;
 import java.util.Optional;
@@ -100,6 +101,9 @@ public final class NodeFactsReader {
 
     private static Server server(NodeView view, Standing standing) {
         ServerObservation seen = view.server();
+        if (!standing.isMine() && isRecoveringFromRewind(view)) {
+            return Server.UNFINISHED;
+        }
         boolean isMissing = seen.dataDirectory() != DataDirectory.PRESENT;
         return switch (seen.process()) {
             case DOWN -> isMissing ? bare(seen.dataDirectory()) : Server.DOWN;
@@ -114,6 +118,15 @@ public final class NodeFactsReader {
             case REFUSING -> Server.REFUSING;
             case REFUSING_PRIMARY -> seen.writesHang() ? silentAs(Server.STALLED, view) : Server.REFUSING_PRIMARY;
         };
+    }
+
+    /** An agent that was killed during a rewind may have left the server running. Only resuming the rewind supervises that recovery and ends it. */
+    static boolean isRecoveringFromRewind(NodeView view) {
+        ServerObservation seen = view.server();
+        return view.memory().canResumeRewind()
+                && seen.dataDirectory() == DataDirectory.UNFINISHED
+                && seen.fenceStands()
+                && (seen.process() == ServerProcess.STARTING || seen.process() == ServerProcess.IN_RECOVERY);
     }
 
     private static Server bare(DataDirectory directory) {

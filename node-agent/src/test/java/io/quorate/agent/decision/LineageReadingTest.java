@@ -21,6 +21,7 @@ import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.Timeline;
@@ -75,6 +76,50 @@ class LineageReadingTest {
         assertThat(lineage(state, IN_LINE, LONG, Verdict.WAL_GONE)).isEqualTo(Lineage.WAL_GONE);
         assertThat(lineage(state, IN_LINE, LONG, Verdict.DIVERGED)).isEqualTo(Lineage.DIVERGED);
         assertThat(lineage(state, DIVERGED, SHORT, Verdict.FITS)).isEqualTo(Lineage.DIVERGED);
+    }
+
+    @Test
+    void a_standby_that_has_only_received_wal_beyond_the_fork_neither_follows_nor_rewinds_until_it_has_asked() {
+        NodeFacts unasked = replayedTo(ClusterStates.FORK, memory(Duration.ZERO));
+        assertThat(unasked.lineage()).isEqualTo(Lineage.NOT_TOLD);
+        assertThat(unasked.is(Fact.QUESTION_DUE)).isTrue();
+
+        assertThat(lineageAfter(ClusterStates.FORK, Verdict.FITS)).isEqualTo(Lineage.IN_LINE);
+        assertThat(lineageAfter(ClusterStates.FORK, Verdict.DIVERGED)).isEqualTo(Lineage.DIVERGED);
+        assertThat(lineageAfter(ClusterStates.FORK, Verdict.NOT_KNOWN)).isEqualTo(Lineage.NOT_TOLD);
+        assertThat(lineageAfter(ClusterStates.FORK, Verdict.INCOMPLETE_RECORD)).isEqualTo(Lineage.NOT_TOLD);
+    }
+
+    @Test
+    void a_standby_that_has_replayed_beyond_the_fork_has_diverged_whatever_was_answered() {
+        assertThat(lineageAfter(DIVERGED.lsn(), Verdict.FITS)).isEqualTo(Lineage.DIVERGED);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = ServerProcess.class,
+            names = {"DOWN", "STARTING", "IN_RECOVERY"})
+    void an_interrupted_rewind_is_resumed_whether_or_not_its_server_still_runs(ServerProcess process) {
+        NodeFacts facts = read(
+                state,
+                Observations.server(process).unfinished().build(),
+                new LoopPast().withInterruptedRewind(),
+                StatusBuilder.primary("node-a").build());
+
+        assertThat(facts.server()).isEqualTo(NodeFacts.Server.UNFINISHED);
+        assertThat(facts.is(Fact.REWIND_RESUMABLE)).isTrue();
+    }
+
+    private Lineage lineageAfter(Lsn replayed, Verdict said) {
+        return replayedTo(replayed, answered(DIVERGED, SHORT, said)).lineage();
+    }
+
+    private NodeFacts replayedTo(Lsn replayed, LoopPast memory) {
+        ServerObservation server = Observations.server(ServerProcess.IN_RECOVERY)
+                .position(DIVERGED)
+                .replayed(replayed)
+                .build();
+        return read(state, server, memory, StatusBuilder.primary("node-a").build());
     }
 
     @Test

@@ -38,6 +38,11 @@ public final class LoopPast {
         return this;
     }
 
+    public LoopPast withInterruptedRewind() {
+        memory.sawInterruptedRewind(true);
+        return this;
+    }
+
     public NodeMemory remembered() {
         return memory.view();
     }

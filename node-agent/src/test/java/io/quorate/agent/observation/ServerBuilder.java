@@ -2,6 +2,7 @@ package io.quorate.agent.observation;
 
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Incarnation;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
@@ -19,6 +20,8 @@ public final class ServerBuilder {
     private boolean writesHang;
     private boolean hasPostmaster = true;
     private boolean isReplaying;
+    private Optional<Lsn> replayed = Optional.empty();
+    private DataDirectory directory = DataDirectory.PRESENT;
 
     ServerBuilder(ServerProcess process) {
         this.process = process;
@@ -64,6 +67,16 @@ public final class ServerBuilder {
         return this;
     }
 
+    public ServerBuilder replayed(Lsn lsn) {
+        replayed = Optional.of(lsn);
+        return this;
+    }
+
+    public ServerBuilder unfinished() {
+        directory = DataDirectory.UNFINISHED;
+        return this;
+    }
+
     public ServerBuilder withoutPostmaster() {
         hasPostmaster = false;
         return this;
@@ -71,13 +84,13 @@ public final class ServerBuilder {
 
     public ServerObservation build() {
         return new ServerObservation(
-                DataDirectory.PRESENT,
+                directory,
                 process,
                 process == ServerProcess.DOWN || !hasPostmaster ? Optional.empty() : Optional.of(PID),
                 systemIdentifier,
                 incarnation,
                 Optional.of(position),
-                Optional.empty(),
+                replayed,
                 receiver,
                 process == ServerProcess.IN_RECOVERY && !isReplaying,
                 ClusterStates.EPOCH,

@@ -121,7 +121,8 @@ final class MemberProblems {
                     true,
                     member,
                     cause.map(why -> "does not stream: " + why).orElseGet(() -> doing(status)),
-                    cause.map(why -> Remedies.of(member.id(), why)).orElseGet(() -> remedyWhile(status)));
+                    cause.map(why -> Remedies.ofStandby(member.id(), status.state(), why))
+                            .orElseGet(() -> remedyWhile(status)));
         }
         return when(
                 !status.upstream().equals(primary),

@@ -1,6 +1,7 @@
 package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Locale;
@@ -14,6 +15,7 @@ public final class Remedies {
     private static final String AGAIN = "; its agent tries again by itself";
 
     private static final String PAST_CLONE = "cloning failed: ";
+    private static final String PAST_REWIND = "rewinding failed: ";
 
     private static final List<Remedy> KNOWN = List.of(
             new Remedy(List.of("no space left", "disk quota exceeded"), "make room on that disk" + AGAIN),
@@ -66,12 +68,30 @@ public final class Remedies {
                 : BackupAlarm.remedyFor(text).orElse("the log of its agent says more");
     }
 
+    /** Returns the advice for a standby that does not stream. After a failed rewind the agent retries or clones without the operator. */
+    static String ofStandby(NodeId node, NodeState state, String cause) {
+        if (!cause.startsWith(PAST_REWIND)) {
+            return of(node, cause);
+        }
+        if (state == NodeState.CLONING) {
+            return "wait: the node could not be rewound, and is being cloned from the primary";
+        }
+        return known(node, cause)
+                .orElse(
+                        "wait: the agent retries the rewind, and clones the node if it keeps failing; 'clusterctl reinit "
+                                + node + "' starts a clone now");
+    }
+
     public static String of(NodeId node, String cause) {
+        return known(node, cause)
+                .orElse("mend that" + AGAIN + ". The logs of its agent and of its PostgreSQL say more");
+    }
+
+    private static Optional<String> known(NodeId node, String cause) {
         String small = cause.toLowerCase(Locale.ROOT);
-        Optional<String> known = KNOWN.stream()
+        return KNOWN.stream()
                 .filter(remedy -> remedy.signs().stream().anyMatch(small::contains))
                 .map(remedy -> remedy.text().replace("%s", node.name()))
                 .findFirst();
-        return known.orElse("mend that" + AGAIN + ". The logs of its agent and of its PostgreSQL say more");
     }
 }

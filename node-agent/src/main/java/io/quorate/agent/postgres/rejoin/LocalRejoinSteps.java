@@ -19,9 +19,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Implements {@link RejoinSteps} for the PostgreSQL on this machine. */
 public final class LocalRejoinSteps implements RejoinSteps {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalRejoinSteps.class);
     private static final Duration QUESTION = Duration.ofSeconds(3);
     private static final Duration POLL = Duration.ofMillis(200);
 
@@ -83,6 +86,11 @@ public final class LocalRejoinSteps implements RejoinSteps {
                         .controlData(on.files().data(), Deadline.in(stallLimit))
                         .walSegmentBytes();
                 new WalFiles(on.files().wal(), segmentBytes).discardFrom(record.get());
+                LOG.atInfo()
+                        .addKeyValue("node", on.settings().node())
+                        .addKeyValue("lsn", record.get().lsn())
+                        .log(
+                                "stopped the standby and discarded an incomplete WAL record that the primary does not have");
             }
             return ActionResult.done();
         });

@@ -113,9 +113,7 @@ final class RewindRecovery {
     }
 
     private void start() throws IOException, OperationFailed, InterruptedException {
-        ControlData control = control();
-        RecoveryWatch watch =
-                new RecoveryWatch(on, upstream, control.recoveryEnd().orElse(control.checkpoint()), note);
+        RecoveryWatch watch = new RecoveryWatch(on, upstream, control(), note);
         new ServerStart(on).runTowards(upstream, watch, Deadline.in(stallLimit));
     }
 

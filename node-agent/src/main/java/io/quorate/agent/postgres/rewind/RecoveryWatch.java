@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.Problems.ProgressNote;
@@ -35,17 +36,19 @@ public final class RecoveryWatch {
     private final ServerContext on;
     private final Upstream upstream;
     private final WalPosition target;
+    private final WalFiles local;
     private final ProgressNote note;
     private Deadline nextCheck = Deadline.in(INTERVAL);
     private Deadline nextQuestion = Deadline.in(STALL);
     private Optional<Deadline> outage = Optional.empty();
     private String current = "";
 
-    /** @param target the position that recovery has to reach to be consistent */
-    public RecoveryWatch(ServerContext on, Upstream upstream, WalPosition target, ProgressNote note) {
+    /** @param control of the rewound data directory, which names the position that recovery has to reach to be consistent */
+    public RecoveryWatch(ServerContext on, Upstream upstream, ControlData control, ProgressNote note) {
         this.on = on;
         this.upstream = upstream;
-        this.target = target;
+        this.target = control.recoveryEnd().orElse(control.checkpoint());
+        this.local = new WalFiles(on.files().wal(), control.walSegmentBytes());
         this.note = note;
     }
 
@@ -66,7 +69,9 @@ public final class RecoveryWatch {
             nextQuestion = Deadline.in(STALL);
             outage = Optional.empty();
         } else if (nextQuestion.hasPassed()) {
-            askSource(segment.get());
+            if (!local.isFilled(segment.get())) {
+                askSource(segment.get());
+            }
             nextQuestion = Deadline.in(STALL);
         }
     }
@@ -77,8 +82,7 @@ public final class RecoveryWatch {
             SourceWal source = new SourceWal(on, session);
             outage = Optional.empty();
             long segment = source.segmentOf(awaited);
-            if (source.hasRemoved(segment)
-                    && !new WalFiles(on.files().wal(), source.segmentBytes()).isFilled(source.nameOf(segment))) {
+            if (source.hasRemoved(segment) && !local.isFilled(source.nameOf(segment))) {
                 throw source.removed(segment);
             }
             if (!source.leadsThrough(target)) {

@@ -49,6 +49,16 @@ final class ProblemOrderTest {
     }
 
     @Test
+    void after_a_failed_rewind_the_advice_says_what_the_agent_does_next() {
+        String gone = "rewinding failed: rewind: WAL segment 000000020000000000000026 has already been removed";
+        String lost = "rewinding failed: rewind: the primary node-a restarted or became unreachable";
+
+        assertThat(Remedies.ofStandby(C, NodeState.CLONING, gone)).contains("is being cloned");
+        assertThat(Remedies.ofStandby(C, NodeState.REWINDING, lost))
+                .contains("retries the rewind", "clusterctl reinit node-c");
+    }
+
+    @Test
     void nobody_is_told_to_wait_for_a_clone_that_was_given_up() {
         String why = "cloning failed: permission denied for database postgres";
         StatusBuilder streams = StatusBuilder.standby("node-c", "node-a")

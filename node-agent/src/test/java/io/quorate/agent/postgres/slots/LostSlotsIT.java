@@ -56,6 +56,21 @@ class LostSlotsIT {
     }
 
     @Test
+    void a_slot_gives_up_the_wal_before_the_fork_rather_than_be_invalidated() {
+        for (int i = 0; i < 4; i++) {
+            a.execute("INSERT INTO t VALUES (1)");
+            a.query("SELECT pg_switch_wal()::text");
+        }
+        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        a.done(a.server().startFenced(LIMIT));
+
+        servers.promote(a, 3);
+        a.execute("CHECKPOINT");
+
+        assertThat(a.query(STATUS + "'quorate_node_b'")).containsExactly("reserved");
+    }
+
+    @Test
     void a_clone_does_not_need_the_slot_that_is_lost() {
         writeMuch("quorate_node_b");
 

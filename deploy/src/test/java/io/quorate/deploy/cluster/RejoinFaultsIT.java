@@ -1,0 +1,115 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests on real nodes how a rejoin is avoided, resumed and interrupted. */
+@Tag("slow")
+class RejoinFaultsIT {
+    private static final Duration STEP = Duration.ofMinutes(3);
+
+    @Test
+    void a_standby_that_has_half_a_record_follows_without_a_rewind() throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
+            String former = cluster.awaitWhole(STEP).primary().orElseThrow();
+            List<String> standbys = cluster.dataNamesBut(former);
+            List<AgentLog> logs =
+                    standbys.stream().map(cluster::node).map(AgentLog::of).toList();
+            try (ServerProbe probe = cluster.probe(former)) {
+                // Without the WAL writer, only the segments that the record fills are flushed and sent.
+                stopProcesses(cluster, former, "walwriter");
+                probe.value("SELECT pg_logical_emit_message(false, 'test', repeat('x', 17000000))");
+            }
+            for (String standby : standbys) {
+                try (ServerProbe probe = cluster.probe(standby)) {
+                    cluster.awaitThat(
+                            standby + " has received a part of the record",
+                            STEP,
+                            () -> probe.value("SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192")
+                                    .equals("t"));
+                }
+            }
+
+            cluster.crash(former, "host");
+
+            cluster.await(
+                    "one standby streams from the other",
+                    STEP,
+                    status -> status.primary().filter(standbys::contains).isPresent()
+                            && standbys.stream().anyMatch(status::isStreaming));
+            assertThat(logs).anyMatch(log -> log.contains("discarded an incomplete WAL record"));
+            assertThat(logs).noneMatch(log -> log.contains("REWIND") || log.contains("CLONE"));
+        }
+    }
+
+    @Test
+    void a_rewind_is_resumed_after_its_host_crashed_and_reinit_interrupts_it() throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
+            String former = cluster.awaitWhole(STEP).primary().orElseThrow();
+            AgentLog log = AgentLog.of(cluster.node(former));
+            crashWithUnsentWal(cluster, former);
+            cluster.start(former);
+            long first = stopRewindProgram(cluster, former);
+            cluster.crash(former, "host");
+            NodeProcesses.signal("KILL", first);
+            cluster.start(former);
+            stopRewindProgram(cluster, former);
+            assertThat(log.contains("resume the rewind")).as("%s", log.since()).isTrue();
+            assertThat(log.contains("CLONE")).as("%s", log.since()).isFalse();
+            cluster.awaitThat(
+                    "the status shows the progress",
+                    STEP,
+                    () -> cluster.run("clusterctl", "status").stdout().contains("rewind in progress for"));
+
+            cluster.succeed("clusterctl", "--timeout=120", "reinit", former, "--yes");
+
+            cluster.awaitWhole(STEP);
+            assertThat(log.contains("CLONE")).as("%s", log.since()).isTrue();
+        }
+    }
+
+    /** Crashes the primary's host while it has WAL that no standby has received, and waits for the failover. */
+    static void crashWithUnsentWal(LocalCluster cluster, String primary) throws SQLException {
+        try (ServerProbe probe = cluster.probe(primary)) {
+            stopProcesses(cluster, primary, "walsender");
+            assertThat(probe.value("SELECT set_config('synchronous_commit', 'local', true)"
+                            + " || pg_logical_emit_message(true, 'test', 'only here')"))
+                    .startsWith("local");
+        }
+        cluster.crash(primary, "host");
+        cluster.await(
+                "another node is primary",
+                STEP,
+                status -> status.primary().filter(node -> !node.equals(primary)).isPresent());
+    }
+
+    private static void stopProcesses(LocalCluster cluster, String node, String title) {
+        cluster.processes(node).postgres().stream()
+                .filter(pid -> NodeProcesses.commandLine(pid).contains(title))
+                .forEach(pid -> NodeProcesses.signal("STOP", pid));
+    }
+
+    /** Sends SIGSTOP to this node's pg_rewind as soon as it runs, and returns its process ID. */
+    private static long stopRewindProgram(LocalCluster cluster, String node) {
+        String data = cluster.data(node).toString();
+        long pid = Awaitility.await("pg_rewind runs")
+                .atMost(STEP)
+                .pollInterval(Duration.ofMillis(20))
+                .until(
+                        () -> NodeProcesses.matching(process -> {
+                            String command = NodeProcesses.commandLine(process);
+                            return command.contains("pg_rewind") && command.contains(data);
+                        }),
+                        found -> !found.isEmpty())
+                .get(0);
+        assertThat(NodeProcesses.signal("STOP", pid)).isTrue();
+        return pid;
+    }
+}
