@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 /** What shows that a fault happened. */
 final class Evidence {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(20);
-    private static final Duration POLL = Duration.ofMillis(50);
+    private static final Duration POLL = Duration.ofMillis(200);
 
     private Evidence() {}
 

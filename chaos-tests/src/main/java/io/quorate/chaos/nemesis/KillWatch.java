@@ -59,6 +59,11 @@ final class KillWatch {
         return Optional.of(clock.getAsLong());
     }
 
+    /** Returns whether the last deadline that was seen before the backends were killed has passed. */
+    boolean hasLeaseExpired() {
+        return deadline.filter(time -> time <= clock.getAsLong()).isPresent();
+    }
+
     /** Returns what was measured, or throws what made the measurement fail. */
     KillTiming stop(Optional<Long> firstCommit) {
         cancel();

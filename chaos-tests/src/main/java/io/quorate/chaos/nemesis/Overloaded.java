@@ -95,10 +95,10 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
 
         /** Ends the measurement, before the fault is healed and terminates the remaining sessions itself. */
         private Optional<String> evidence() {
-            Optional<Long> firstCommit = new Commits(scene.recorder().history())
-                    .firstAfter(scene.epoch())
-                    .map(commit -> commit.last().time());
-            KillTiming timing = watch.stop(firstCommit);
+            // Once the lease has expired, the fault lasts until the new primary commits, so that there is a commit to
+            // compare with.
+            Evidence.await(() -> !watch.hasLeaseExpired() || firstCommit().isPresent());
+            KillTiming timing = watch.stop(firstCommit());
             Shape shape = scene.lab().shape();
             if (timing.isLate() && !shape.isEager()) {
                 objections.add(host.name() + " was fenced late: " + timing.text());
@@ -107,6 +107,12 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
                     cpuTime.compareTo(Duration.ZERO) > 0,
                     "%d sessions on %s used %d ms of CPU time in their first %d s; %s"
                             .formatted(count, host.name(), cpuTime.toMillis(), WARM_UP.toSeconds(), timing.text()));
+        }
+
+        private Optional<Long> firstCommit() {
+            return new Commits(scene.recorder().history())
+                    .firstAfter(scene.epoch())
+                    .map(commit -> commit.last().time());
         }
 
         private List<String> objections() {

@@ -155,11 +155,14 @@ public final class ScenarioRun {
 
     private static void awaitSpreadCheckpoint(SustainedWrites writes) {
         long before = writes.megabytes();
+        long begin = System.nanoTime();
         pause(SPREAD_CHECKPOINT);
-        long written = writes.megabytes() - before;
-        if (written < LEAST_MEGABYTES) {
-            throw new InfrastructureException("only " + written + " MB were written in " + SPREAD_CHECKPOINT
-                    + ": the scenario needs " + LEAST_MEGABYTES + " MB for a checkpoint that spans WAL segments");
+        while (writes.megabytes() - before < LEAST_MEGABYTES) {
+            if (System.nanoTime() - begin > STANDS.toNanos()) {
+                throw new InfrastructureException("only " + (writes.megabytes() - before) + " MB were written in "
+                        + STANDS + ": the scenario needs " + LEAST_MEGABYTES + " MB before each fault");
+            }
+            pause(RENEWAL);
         }
     }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Every kind of fault on three hosts, for more than a lease and its failover, some also for less, and what other shapes of clusters add. */
 @Tag("chaos")
 @TestInstance(Lifecycle.PER_CLASS)
-@Timeout(600)
+@Timeout(900)
 class FullIT {
     private static final Duration LONG = Duration.ofSeconds(20);
     private static final Duration LESS_THAN_A_LEASE = Duration.ofSeconds(3);

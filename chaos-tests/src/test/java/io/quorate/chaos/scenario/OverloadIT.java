@@ -32,8 +32,8 @@ class OverloadIT {
             "the primary is overloaded, then the primary is cut off with a client",
             "the primary is overloaded, then the primary's agent stopped");
 
-    /** Leaves time for the lease to expire and for the new primary to commit. */
-    private static final Duration HOLD = Duration.ofSeconds(13);
+    /** Leaves time for the lease to expire. The fault then continues until the new primary commits. */
+    private static final Duration HOLD = Duration.ofSeconds(8);
 
     private final long seed = ChaosSeed.get();
     private final Tier tier = new Tier();
