@@ -113,7 +113,11 @@ public final class NodeFactsReader {
             case UNRESPONSIVE -> outlivesItsPostmaster(view) ? Server.HUNG : silentAs(Server.SILENT, view);
             case DISPLACED -> Server.DISPLACED;
             case FOREIGN -> Server.FOREIGN;
-            case SLOW_STANDBY -> Server.SLOW_STANDBY;
+            // Clients wait for its promise or its promotion. A restart disconnects the readers that keep it busy.
+            case SLOW_STANDBY ->
+                standing == Standing.VACANT || standing.isMine()
+                        ? silentAs(Server.SLOW_STANDBY, view)
+                        : Server.SLOW_STANDBY;
             case SLOW_PRIMARY -> seen.writesHang() ? silentAs(Server.STALLED, view) : Server.SLOW_PRIMARY;
             case REFUSING -> Server.REFUSING;
             case REFUSING_PRIMARY -> seen.writesHang() ? silentAs(Server.STALLED, view) : Server.REFUSING_PRIMARY;

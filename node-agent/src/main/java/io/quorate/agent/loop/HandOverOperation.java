@@ -7,6 +7,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.StandbyLoss;
@@ -168,6 +169,11 @@ final class HandOverOperation {
 
     /** What would keep clients out for long, and may pass. */
     private Optional<String> holdUp() {
+        if (target().stream()
+                .flatMap(status -> status.remarks().notes().stream())
+                .anyMatch(note -> note.startsWith(Remarks.SLOW))) {
+            return Optional.of("PostgreSQL on " + asked.to() + " is slow, so its WAL position may be out of date");
+        }
         if (!isReplayClose()) {
             return Optional.of(asked.to() + " has " + (bytesToReplay() >> 20)
                     + " MB to replay, and nobody could write before it has; readers there may hold it up");

@@ -29,6 +29,12 @@ final class LoopMemory {
     private static final Duration FIRST_BACKOFF = Duration.ofMillis(500);
     private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(10);
     private static final Duration BETWEEN_SLOT_LOOKS = Duration.ofSeconds(5);
+
+    /** On an overloaded primary the check would often time out, and delay a change of the synchronous standbys meanwhile. */
+    private static final Duration BETWEEN_SLOT_LOOKS_UNDER_LOAD = Duration.ofMinutes(5);
+
+    private static final Duration OVERLOAD = Duration.ofSeconds(10);
+
     private static final Duration FAILURE_IS_FORGOTTEN = Duration.ofSeconds(15);
     private static final int MOST_STARTS = 3;
     private static final int MOST_FAILED_REWINDS = 3;
@@ -49,6 +55,7 @@ final class LoopMemory {
     private final Stopwatch starting;
     private final Stopwatch notStreaming;
     private final Stopwatch sinceSlots;
+    private final Stopwatch sinceSlow;
     private final Stopwatch sinceFailedOperation;
     private final Stopwatch sinceFailedEpoch;
     private final Stopwatch unusable;
@@ -60,6 +67,7 @@ final class LoopMemory {
     private Duration backoff = Duration.ZERO;
     private Optional<String> operation = Optional.empty();
     private boolean onlyTends;
+    private boolean wasSlowStandby;
     private Optional<Epoch> servedEpoch = Optional.empty();
     private Optional<Epoch> failedEpoch = Optional.empty();
     private Optional<CutPosition> cut = Optional.empty();
@@ -88,6 +96,7 @@ final class LoopMemory {
         starting = new Stopwatch(nanoTime);
         notStreaming = new Stopwatch(nanoTime);
         sinceSlots = new Stopwatch(nanoTime);
+        sinceSlow = new Stopwatch(nanoTime);
         sinceFailedOperation = new Stopwatch(nanoTime);
         sinceFailedEpoch = new Stopwatch(nanoTime);
         unusable = new Stopwatch(nanoTime);
@@ -116,7 +125,7 @@ final class LoopMemory {
                 starting.elapsed(),
                 notStreaming.elapsed(),
                 isDataUnusable(),
-                !sinceSlots.isRunning() || sinceSlots.elapsed().compareTo(BETWEEN_SLOT_LOOKS) > 0,
+                areSlotsDue(),
                 answer,
                 order,
                 isStopping,
@@ -138,6 +147,9 @@ final class LoopMemory {
 
     void sawServer(ServerObservation seen, boolean isPrimaryUp) {
         trackSilence(seen);
+        if (seen.process() == ServerProcess.SLOW_PRIMARY) {
+            sinceSlow.restart();
+        }
         boolean isSilent = seen.process() == ServerProcess.UNRESPONSIVE;
         // A start that is slow to say so is still the same start.
         boolean isStarting = seen.process() == ServerProcess.STARTING || (isSilent && starting.isRunning());
@@ -151,7 +163,7 @@ final class LoopMemory {
         if (isSound && sinceFailedOperation.elapsed().compareTo(FAILURE_IS_TOLD) > 0) {
             failure = "";
         }
-        trackStream(seen, isStandby && isPrimaryUp);
+        trackStream(seen, (isStandby || seen.process() == ServerProcess.SLOW_STANDBY) && isPrimaryUp);
     }
 
     /** A start counts as hung only by the time since its recovery last made progress. */
@@ -183,7 +195,13 @@ final class LoopMemory {
     void trackSilence(ServerObservation seen) {
         boolean isSilent = seen.process() == ServerProcess.UNRESPONSIVE || seen.writesHang();
         boolean isExpected = operation.isEmpty() || onlyTends;
-        silence.track(isSilent && isExpected);
+        boolean isSlowStandby = seen.process() == ServerProcess.SLOW_STANDBY;
+        // The time for which a standby was merely slow does not count toward a hang.
+        if (wasSlowStandby && !isSlowStandby) {
+            silence.stop();
+        }
+        silence.track((isSilent || isSlowStandby) && isExpected);
+        wasSlowStandby = isSlowStandby;
         orphans.saw(seen, isExpected);
     }
 
@@ -310,6 +328,12 @@ final class LoopMemory {
     /** The primary, about this standby's WAL. */
     void told(UpstreamAnswer said) {
         answer = Optional.of(said);
+    }
+
+    private boolean areSlotsDue() {
+        boolean isOverloaded = sinceSlow.isRunning() && sinceSlow.elapsed().compareTo(OVERLOAD) < 0;
+        Duration interval = isOverloaded ? BETWEEN_SLOT_LOOKS_UNDER_LOAD : BETWEEN_SLOT_LOOKS;
+        return !sinceSlots.isRunning() || sinceSlots.elapsed().compareTo(interval) > 0;
     }
 
     void lookedAtSlots() {

@@ -19,6 +19,9 @@ public record Remarks(
     /** Marks a note that reports the progress of a long operation, as in "checkpoint in progress for 12 s: 180 MB written". */
     public static final String IN_PROGRESS = " in progress for ";
 
+    /** Begins the note of a node whose server is late but makes progress. A switchover to such a node is postponed. */
+    public static final String SLOW = "PostgreSQL is slow: ";
+
     /** Begins the note of a node that is not protected from load. */
     public static final String UNPROTECTED = "the agent is not protected from PostgreSQL's CPU load";
 

@@ -116,10 +116,23 @@ class NodeFactsReaderTest {
     }
 
     @Test
-    void a_slow_server_is_hung_only_if_its_writes_hang() {
+    void a_slow_standby_is_hung_only_if_it_delays_a_failover() {
+        ClusterState own = state(PauseState.Kind.RUNNING);
+        ClusterState vacant = own.change().lease(Optional.empty()).build();
+        Lease lease = new Lease(new NodeId("other"), EPOCH, Duration.ofSeconds(6), 9, "a test", Optional.empty(), 0);
+        ClusterState others = own.change().lease(Optional.of(lease)).build();
+        Duration tooLong = LIMIT.plusMillis(1);
+
+        assertThat(server(vacant, ServerProcess.SLOW_STANDBY, false, LIMIT)).isEqualTo(Server.SLOW_STANDBY);
+        assertThat(server(vacant, ServerProcess.SLOW_STANDBY, false, tooLong)).isEqualTo(Server.HUNG);
+        assertThat(server(own, ServerProcess.SLOW_STANDBY, false, tooLong)).isEqualTo(Server.HUNG);
+        assertThat(server(others, ServerProcess.SLOW_STANDBY, false, tooLong)).isEqualTo(Server.SLOW_STANDBY);
+    }
+
+    @Test
+    void a_slow_primary_is_hung_only_if_its_writes_hang() {
         Duration ages = LIMIT.multipliedBy(1000);
 
-        assertThat(server(ServerProcess.SLOW_STANDBY, false, ages)).isEqualTo(Server.SLOW_STANDBY);
         assertThat(server(ServerProcess.SLOW_PRIMARY, false, ages)).isEqualTo(Server.SLOW_PRIMARY);
         assertThat(server(ServerProcess.SLOW_PRIMARY, true, LIMIT)).isEqualTo(Server.STALLED);
         assertThat(server(ServerProcess.SLOW_PRIMARY, true, ages)).isEqualTo(Server.HUNG);

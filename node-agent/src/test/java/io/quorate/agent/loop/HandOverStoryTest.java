@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.loop.FakeSteps.Step;
 import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.model.Epoch;
@@ -189,6 +190,22 @@ class HandOverStoryTest {
         assertThat(cluster.state().lastSwitchover().orElseThrow().detail()).startsWith("node-b has 32 MB to replay");
         assertThat(cluster.a().server().ends()).isEmpty();
         assertThat(cluster.a().server().serves()).isTrue();
+    }
+
+    @Test
+    void a_primary_is_not_stopped_for_a_target_that_is_slow() {
+        cluster.b().server().report(Remarks.SLOW + "it answers health checks late");
+        cluster.pass(Duration.ofSeconds(1));
+
+        begin();
+        cluster.pass(Duration.ofSeconds(5));
+
+        assertThat(cluster.a().server().ends()).isEmpty();
+        assertThat(cluster.isServedIn(1)).isTrue();
+
+        cluster.b().server().report();
+
+        cluster.passUntil(SOON, "node-b serves in epoch 2", () -> cluster.isServedIn(2));
     }
 
     @Test

@@ -37,6 +37,21 @@ class LoopMemoryTest {
     }
 
     @Test
+    void the_slots_of_a_slow_primary_are_checked_less_often() {
+        memory.lookedAtSlots();
+        pass(Duration.ofMinutes(1));
+        memory.sawServer(seen(ServerProcess.SLOW_PRIMARY), false);
+        assertThat(memory.view().slotsAreDue()).isFalse();
+
+        pass(Duration.ofSeconds(11));
+        assertThat(memory.view().slotsAreDue()).as("after the overload").isTrue();
+
+        pass(Duration.ofMinutes(5));
+        memory.sawServer(seen(ServerProcess.SLOW_PRIMARY), false);
+        assertThat(memory.view().slotsAreDue()).as("during a long overload").isTrue();
+    }
+
+    @Test
     void processes_are_orphans_from_the_look_that_misses_a_postmaster_which_was_there() {
         ServerObservation without = Observations.server(ServerProcess.UNRESPONSIVE)
                 .withoutPostmaster()

@@ -28,12 +28,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class SynchronousStandbysTest {
-    private final SynchronousStandbys coordinator = new SynchronousStandbys(ClusterStates.NODE_A, () -> 0);
+    private final AtomicLong now = new AtomicLong();
+    private final SynchronousStandbys coordinator = new SynchronousStandbys(ClusterStates.NODE_A, now::get);
 
     /** node-a is alone in epoch 1, which is established, and no other node was ever heard of. */
     private static ClusterState alone() {
@@ -130,6 +132,30 @@ class SynchronousStandbysTest {
         assertThat(work.step())
                 .isEqualTo(new SyncStep.Establish(
                         Map.of(ClusterStates.NODE_B, ClusterStates.incarnation(ClusterStates.NODE_B)), 1));
+    }
+
+    @Test
+    void a_slow_primary_waits_for_disconnected_standbys_only_while_their_agents_report_that_they_follow() {
+        ClusterState state = ClusterStates.quorum(ClusterStates.healthy());
+        SyncSet both = new SyncSet(Set.of(ClusterStates.NODE_B, ClusterStates.NODE_C), 1);
+        Replication disconnected = new Replication(Optional.of(both), List.of());
+        NodeStatus second = Observations.standby(ClusterStates.NODE_C);
+        Map<NodeId, SeenStatus> following = heard(Observations.standby(ClusterStates.NODE_B), second);
+        work(state, disconnected, true, following);
+        coordinator.settled();
+        coordinator.applied(both, Observations.POSITION.lsn(), following);
+
+        now.addAndGet(Duration.ofSeconds(20).toNanos());
+        coordinator.saw(Observations.server(ServerProcess.SLOW_PRIMARY, Replication.NONE, true), state);
+
+        assertThat(work(state, disconnected, true, following).isDue()).isFalse();
+        assertThat(work(state, disconnected, true, heard(second)).isDue()).isTrue();
+
+        now.addAndGet(Duration.ofSeconds(20).toNanos());
+
+        assertThat(work(state, disconnected, true, following).isDue())
+                .as("once the primary answers in time")
+                .isTrue();
     }
 
     @Test

@@ -27,6 +27,12 @@ class SimulationIT {
     }
 
     @Test
+    void no_invariant_is_violated_with_slow_servers_and_slow_guards() {
+        new Lives(Parts.OVERLOADED).run(Seeds.first(40_000), COUNT / 10);
+        new Lives(Parts.OVERLOADED_EAGER).run(Seeds.first(50_000), COUNT / 20);
+    }
+
+    @Test
     void no_promise_is_broken_with_eager_failover() {
         Lives lives = new Lives(Parts.EAGER);
         lives.run(Seeds.first(30_000), COUNT * 3 / 20);

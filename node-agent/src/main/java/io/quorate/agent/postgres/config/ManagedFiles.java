@@ -24,6 +24,10 @@ import org.slf4j.LoggerFactory;
 
 /** Writes everything that a start needs: the configuration, closed to clients and without an upstream, and the pass file. */
 public final class ManagedFiles {
+    /** Earlier versions of the agent wrote these lines. They are replaced without being reported as a user's change. */
+    private static final Set<String> EARLIER_LINES =
+            Set.of("wal_receiver_status_interval = '10s'", "wal_receiver_timeout = '5s'");
+
     private static final Logger LOG = LoggerFactory.getLogger(ManagedFiles.class);
 
     private final ServerContext on;
@@ -100,7 +104,7 @@ public final class ManagedFiles {
             on.writer().write(file, wanted);
             Set<String> lines = wanted.lines().collect(Collectors.toSet());
             found.lines()
-                    .filter(line -> !lines.contains(line))
+                    .filter(line -> !lines.contains(line) && !EARLIER_LINES.contains(line))
                     .forEach(line -> ConfigText.nameIn(line)
                             .ifPresent(name -> changed.accept(
                                     new ForeignSetting(name, ConfigText.valueIn(line), file.toString()))));

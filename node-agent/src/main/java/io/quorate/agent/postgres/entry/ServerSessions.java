@@ -45,6 +45,7 @@ public final class ServerSessions {
     private final Problems problems;
     private final Entrance entrance;
     private final Entrance clientsEntrance;
+    private final LoginBackoff backoff = new LoginBackoff(System::nanoTime);
     private final Reserve reserve = new Reserve(true);
     private final Reserve replicationReserve = new Reserve(false);
 
@@ -131,6 +132,11 @@ public final class ServerSessions {
     @FunctionalInterface
     public interface Rehearsal {
         void run(ServerSession session) throws SQLException;
+    }
+
+    /** Records that the server is overloaded: see {@link LoginBackoff}. */
+    public void overloaded() {
+        backoff.overloaded();
     }
 
     /** Whether a client would get in, as far as the postmaster is concerned: see {@link ClientProbe}. */
@@ -239,7 +245,8 @@ public final class ServerSessions {
 
     private ServerSession connect(EntryWay way, Deadline deadline) throws SQLException {
         int version = DataDirectoryLook.majorVersion(files.data()).orElse(0);
-        return socket.connect(way, SessionOptions.of(version) + SessionOptions.limit(deadline), deadline);
+        String options = SessionOptions.of(version) + SessionOptions.limit(deadline);
+        return backoff.attempt(deadline, () -> socket.connect(way, options, deadline));
     }
 
     private ServerSession openNewReplication(Deadline deadline) throws SQLException {

@@ -23,7 +23,7 @@ record Activity(State postmaster, Processes processes, boolean isWalDiskWriting,
     /**
      * Summarizes the processes of a server.
      *
-     * @param isComputing a process is runnable, or the processes have used a noticeable amount of CPU time
+     * @param isComputing a process is starved, or the processes have used a noticeable amount of CPU time
      * @param isStarved a process was runnable in two successive samples and received hardly any CPU time in between
      * @param isWriting the background processes, such as the checkpointer, write data
      * @param isAnyStopped a process was stopped by a signal or a debugger, and may hold a lock that others need

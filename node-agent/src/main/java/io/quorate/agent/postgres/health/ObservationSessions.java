@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.entry.ServerSessions;
 import io.quorate.agent.postgres.health.Activity.State;
 import io.quorate.consensus.model.WalPosition;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -156,7 +157,8 @@ public final class ObservationSessions {
     static boolean isTimeout(SQLException failure, BackgroundCall<?> call) {
         boolean isConnectionFailure =
                 failure.getSQLState() == null || failure.getSQLState().startsWith("08");
-        return ServerSession.isTimeout(failure)
+        return failure instanceof SQLTimeoutException
+                || ServerSession.isTimeout(failure)
                 || (isConnectionFailure && call.elapsed().compareTo(LATE) >= 0);
     }
 

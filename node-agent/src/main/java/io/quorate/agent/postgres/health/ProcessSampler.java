@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringTokenizer;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * with the number of processes, so that the share of a processor that sampling takes stays the same. Not thread-safe.
  */
 final class ProcessSampler {
+    private static final Duration FIRST_INTERVAL = Duration.ofMillis(50);
     private static final Duration MIN_INTERVAL = Duration.ofMillis(400);
     private static final Duration INTERVAL_PER_PROCESS = Duration.ofNanos(400_000);
 
@@ -61,16 +63,30 @@ final class ProcessSampler {
         if (elapsed > interval.plus(MAX_AGE).toNanos()) {
             previous = Map.of();
         }
-        Map<Long, Sample> current = new HashMap<>();
-        for (long pid : processes()) {
-            read(pid, current.size() < BACKGROUND_PROCESSES, now).ifPresent(sample -> current.put(pid, sample));
+        if (previous.isEmpty()) {
+            // A single sample proves nothing: a backend that was just started for a client's retry is runnable on a
+            // server that hangs.
+            previous = readAll(now);
+            long start = System.nanoTime();
+            LockSupport.parkNanos(FIRST_INTERVAL.toNanos());
+            elapsed = System.nanoTime() - start;
+            interval = MIN_INTERVAL;
+        } else {
+            interval = MIN_INTERVAL.plus(INTERVAL_PER_PROCESS.multipliedBy(previous.size()));
         }
+        Map<Long, Sample> current = readAll(now);
         summary = summarize(current, elapsed, now);
-        // Rates need two samples, so the second one follows soon.
-        interval = MIN_INTERVAL.plus(INTERVAL_PER_PROCESS.multipliedBy(previous.size()));
         previous = current;
         sampledAt = now;
         return summary;
+    }
+
+    private Map<Long, Sample> readAll(long now) {
+        Map<Long, Sample> all = new HashMap<>();
+        for (long pid : processes()) {
+            read(pid, all.size() < BACKGROUND_PROCESSES, now).ifPresent(sample -> all.put(pid, sample));
+        }
+        return all;
     }
 
     private Processes summarize(Map<Long, Sample> current, long elapsed, long now) {
@@ -78,6 +94,7 @@ final class ProcessSampler {
         long written = 0;
         long blocked = 0;
         boolean isStarved = false;
+        boolean isWaitingForDisk = false;
         for (Map.Entry<Long, Sample> entry : current.entrySet()) {
             Sample sample = entry.getValue();
             Sample before = previous.get(entry.getKey());
@@ -86,24 +103,21 @@ final class ProcessSampler {
                 ticks += used;
                 written += before.written() > 0 ? Math.max(0, sample.written() - before.written()) : 0;
                 isStarved |= sample.state() == 'R' && before.state() == 'R' && !isNoticeable(used, elapsed);
+                isWaitingForDisk |= sample.state() == 'D';
                 blocked = Math.max(blocked, now - sample.blockedSince());
             }
         }
         return new Processes(
-                isAnyIn(current, "R") || isNoticeable(ticks, elapsed),
+                isStarved || isNoticeable(ticks, elapsed),
                 isStarved,
                 written > 0 && written * 1e9 / elapsed >= MIN_BYTES_PER_SECOND,
-                isAnyIn(current, "Tt"),
-                isAnyIn(current, "D"),
+                current.values().stream().anyMatch(sample -> sample.state() == 'T' || sample.state() == 't'),
+                isWaitingForDisk,
                 Duration.ofNanos(blocked));
     }
 
     private static boolean isNoticeable(long ticks, long elapsed) {
-        return ticks > 0 && ticks * TICK_NANOS >= elapsed * MIN_CPU_SHARE;
-    }
-
-    private static boolean isAnyIn(Map<Long, Sample> samples, String states) {
-        return samples.values().stream().anyMatch(sample -> states.indexOf(sample.state()) >= 0);
+        return ticks > 1 && ticks * TICK_NANOS >= elapsed * MIN_CPU_SHARE;
     }
 
     private List<Long> processes() {
@@ -147,7 +161,7 @@ final class ProcessSampler {
     }
 
     /** Returns nothing if the process has exited or the file is not available. Such a process contributes no evidence. */
-    private static Optional<String> file(long pid, String name) {
+    static Optional<String> file(long pid, String name) {
         try (InputStream in = new FileInputStream("/proc/" + pid + "/" + name)) {
             return Optional.of(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1));
         } catch (IOException unavailable) {

@@ -20,6 +20,9 @@ public final class ServerProgress {
     /** Sampling begins only after the server is late, so a stall is observed for less time than it has lasted. */
     private static final Duration OBSERVED_DISK_STALL = Duration.ofSeconds(2);
 
+    /** The statistics of a device include the writes of other programs, so they alone excuse a blocked process only for this long. */
+    private static final Duration DISK_QUEUE = Duration.ofSeconds(30);
+
     private final ResponseTimeouts timeouts;
     private final LongFunction<Activity> sampler;
     private final LongSupplier nanoTime;
@@ -48,17 +51,21 @@ public final class ServerProgress {
         long now = nanoTime.getAsLong();
         Activity activity = sampler.apply(now);
         Processes processes = activity.processes();
-        if (activity.isWalDiskWriting() || activity.isDataDiskWriting()) {
+        if (activity.isWalDiskWriting() || (activity.isDataDiskWriting() && !isWalWaiting)) {
             lastDiskWrite = OptionalLong.of(now);
         }
         Duration stalled = since(lastDiskWrite, now, processes.blockedFor());
         boolean isDiskHung = (exceeds(stalled, OBSERVED_DISK_STALL) && exceeds(waited, DISK_STALL))
-                || (exceeds(stalled, DISK_STALL) && isWalWaiting);
+                || (exceeds(stalled, DISK_STALL) && isWalWaiting)
+                || (exceeds(processes.blockedFor(), DISK_QUEUE) && exceeds(waited, DISK_QUEUE));
         if (isDiskHung || activity.postmaster() == State.NOT_FOUND || isOverdue(waited)) {
             return false;
         }
+        // A stopped process may hold the lock that the answer waits for. Only a real shortage of processors is a better
+        // explanation.
+        boolean isComputing = processes.isAnyStopped() ? processes.isStarved() : processes.isComputing();
         if (activity.postmaster() == State.ALIVE
-                && (processes.isComputing() || processes.isWriting() || processes.isWaitingForDisk())) {
+                && (isComputing || processes.isWriting() || processes.isWaitingForDisk())) {
             lastProgress = OptionalLong.of(now);
             return true;
         }
@@ -75,7 +82,9 @@ public final class ServerProgress {
         long now = nanoTime.getAsLong();
         Activity activity = sampler.apply(now);
         Processes processes = activity.processes();
-        boolean isQueued = processes.isWaitingForDisk() && activity.isWalDiskWriting();
+        boolean isQueued = processes.isWaitingForDisk()
+                && activity.isWalDiskWriting()
+                && waited.compareTo(DISK_QUEUE.minus(DISK_STALL)) <= 0;
         boolean isStarved = processes.isStarved() && processes.blockedFor().isZero();
         if ((isQueued || isStarved) && !processes.isAnyStopped()) {
             lastFlushProgress = OptionalLong.of(now);

@@ -47,6 +47,10 @@ final class ServerLook {
     /** The generation in which the role that {@link #slow} remembers was determined. */
     private long generationOfRole;
 
+    private volatile Optional<DatedFacts> latestFacts = Optional.empty();
+
+    private record DatedFacts(DirectoryFacts facts, long generation) {}
+
     ServerLook(ServerContext on, OwnData own) {
         this.on = on;
         this.own = own;
@@ -64,6 +68,7 @@ final class ServerLook {
     ServerObservation take(long generation) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(ANSWER_LIMIT);
         DirectoryFacts facts = facts(deadline);
+        latestFacts = Optional.of(new DatedFacts(facts, generation));
         // Right before the look at the processes: somebody may put other data there, and start them.
         Optional<String> others = own.look();
         Optional<Long> postmaster = on.processes().postmaster();
@@ -130,8 +135,8 @@ final class ServerLook {
         boolean isRoleKnown = slow.known()
                 .filter(known -> known.process().isPrimary() || generationOfRole == generation)
                 .isPresent();
-        if (!isRoleKnown) {
-            // The agent has just started, or an operation may have promoted the standby.
+        // The agent has just started, or an operation may have promoted the standby.
+        if (!isRoleKnown && control.read(Deadline.in(ANSWER_LIMIT)).isPresent()) {
             ServerObservation recorded = outside.take(facts, postmaster, Deadline.in(ANSWER_LIMIT));
             if (recorded.process().isPrimary() || slow.known().isEmpty()) {
                 slow.remember(recorded);
@@ -141,7 +146,8 @@ final class ServerLook {
         boolean admitsClients = on.live().isAdmissionOpen();
         return slow.known()
                 .map(known -> facts.stale(known, admitsClients))
-                .orElseGet(() -> unresponsive(facts, postmaster));
+                .orElseGet(() -> facts.with(
+                        ServerProcess.STARTING, Optional.of(postmaster), Optional.empty(), UNKNOWN_RECEIVER));
     }
 
     /** Returns false while the server starts or shuts down: it then has no role to keep. */
@@ -192,11 +198,15 @@ final class ServerLook {
         return !sessions.hasSessionHung();
     }
 
-    /** Returns what is known when the observation itself has not finished in time, for example because it waits for a saturated disk. */
-    ServerObservation late(Optional<ServerObservation> last) {
-        return slow.known()
-                .filter(known -> !own.areLeftAlone() && slow.excusesQuery(ANSWER_LIMIT, writes.isWalWaiting()))
-                .map(known -> DirectoryFacts.of(last.orElse(known)).stale(known, known.admitsClients()))
+    /**
+     * Returns what is known when the observation itself has not finished in time, for example because it waits for a saturated disk. Files that
+     * were read before the latest operation do not count: a promotion lowers the fence for a moment.
+     */
+    ServerObservation late(Optional<ServerObservation> last, long generation) {
+        return latestFacts
+                .filter(read -> read.generation() == generation && !own.areLeftAlone())
+                .flatMap(read -> slow.known().map(known -> read.facts().stale(known, known.admitsClients())))
+                .filter(stale -> slow.excusesQuery(ANSWER_LIMIT, writes.isWalWaiting()))
                 .orElseGet(() -> silent(last));
     }
 

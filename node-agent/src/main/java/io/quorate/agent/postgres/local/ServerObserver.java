@@ -89,7 +89,7 @@ final class ServerObserver implements AutoCloseable {
             last = Optional.of(seen);
             return seen;
         } catch (TimeoutException e) {
-            return look.late(last);
+            return look.late(last, generation.get());
         } catch (ExecutionException e) {
             LOG.atError().setCause(e.getCause()).log("looking at the server failed");
             return look.silent(last);

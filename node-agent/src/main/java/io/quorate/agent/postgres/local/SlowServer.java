@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.local;
 
+import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -18,8 +19,8 @@ import org.slf4j.LoggerFactory;
 final class SlowServer {
     private static final Logger LOG = LoggerFactory.getLogger(SlowServer.class);
     private static final String TOPIC = "slow";
-    private static final String SLOW_ANSWERS = "PostgreSQL is slow: it answers health checks late";
-    private static final String SLOW_FLUSH = "PostgreSQL is slow: it takes several seconds to flush WAL";
+    private static final String SLOW_ANSWERS = Remarks.SLOW + "it answers health checks late";
+    private static final String SLOW_FLUSH = Remarks.SLOW + "it takes several seconds to flush WAL";
 
     /** The report outlasts the incident by at most this, so that it does not disappear with each late answer. */
     private static final Duration LONGEST_REPORT = Duration.ofSeconds(10);
@@ -74,6 +75,9 @@ final class SlowServer {
     synchronized void failed() {
         known = Optional.empty();
         lateSince = OptionalLong.empty();
+        if (endOfReport.filter(Deadline::hasPassed).isPresent()) {
+            endReport();
+        }
     }
 
     /**
@@ -90,6 +94,13 @@ final class SlowServer {
     synchronized boolean excusesConnection(Duration waited, boolean isWalWaiting) {
         boolean isSlow = watched.filter(server -> server.progress().excusesLateAnswer(waited, isWalWaiting))
                 .isPresent();
+        if (isSlow) {
+            on.sessions().overloaded();
+        } else {
+            // The session is given up now. The wait for its replacement continues this one, and gets no time limit of
+            // its own.
+            lateSince = OptionalLong.of(System.nanoTime() - waited.toNanos());
+        }
         return report(isSlow, SLOW_ANSWERS, waited);
     }
 

@@ -96,9 +96,9 @@ final class WriteWatch {
 
     private void tell(boolean stuck, Lsn flushed) {
         if (stuck && !isStuck) {
-            LOG.atWarn().addKeyValue("lsn", flushed).log("the primary gets no write onto its disk");
+            LOG.atWarn().addKeyValue("lsn", flushed).log("the primary cannot flush WAL");
         } else if (isStuck && !stuck) {
-            LOG.atInfo().addKeyValue("lsn", flushed).log("the primary writes to its disk again");
+            LOG.atInfo().addKeyValue("lsn", flushed).log("the primary flushes WAL again");
         }
         isStuck = stuck;
     }

@@ -49,11 +49,26 @@ class ServerProgressTest {
     }
 
     @Test
-    void a_disk_that_completes_other_writes_is_slow() {
+    void a_disk_that_completes_other_writes_excuses_a_blocked_process_for_30_seconds() {
         assertThat(answer(at -> new Activity(State.ALIVE, blocked(at), false, true)))
-                .isEqualTo(OVERLOAD);
+                .isEqualTo(30);
         assertThat(flush(at -> new Activity(State.ALIVE, blocked(at), true, false)))
-                .isEqualTo(OVERLOAD);
+                .isEqualTo(30);
+    }
+
+    @Test
+    void writes_to_the_data_disk_do_not_hide_that_wal_waits_for_another_disk() {
+        int seconds = secondsExcused(
+                at -> new Activity(State.ALIVE, blocked(at), false, true),
+                (progress, waited) -> progress.excusesLateAnswer(waited, true));
+
+        assertThat(seconds).isEqualTo(4);
+    }
+
+    @Test
+    void computation_beside_a_stopped_process_does_not_excuse_a_late_answer() {
+        assertThat(answer(at -> alive(new Processes(true, false, false, true, false, Duration.ZERO))))
+                .isEqualTo(1);
     }
 
     @Test

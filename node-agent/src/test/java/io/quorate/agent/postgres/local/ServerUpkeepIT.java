@@ -228,6 +228,24 @@ class ServerUpkeepIT {
     }
 
     @Test
+    void the_replication_timeouts_of_an_earlier_version_are_replaced_without_a_report() throws Exception {
+        Path file = a.settings().state().resolve("postgresql.conf");
+        Files.writeString(
+                file,
+                Files.readString(file)
+                        .replace("wal_receiver_status_interval = '2s'", "wal_receiver_status_interval = '10s'")
+                        .replace("wal_receiver_timeout = '60s'", "wal_receiver_timeout = '5s'"));
+        a.execute("SELECT pg_reload_conf()");
+        awaitShown(a, "wal_receiver_timeout", "5s");
+
+        assertThat(look()).isEmpty();
+
+        awaitShown(a, "wal_receiver_timeout", "1min");
+        awaitShown(a, "wal_receiver_status_interval", "2s");
+        assertThat(a.server().problems()).isEmpty();
+    }
+
+    @Test
     void a_standby_that_was_pointed_elsewhere_streams_again_and_its_promotion_proves_anew_that_commits_wait()
             throws Exception {
         TestServer b = servers.node(1);

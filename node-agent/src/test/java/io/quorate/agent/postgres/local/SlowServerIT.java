@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.observation.Replication;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.process.StandInServer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -106,6 +108,17 @@ class SlowServerIT {
         primary.execute("INSERT INTO delay VALUES (30)");
 
         assertThat(await(primary, ServerProcess.UNRESPONSIVE).position()).isEmpty();
+    }
+
+    @Test
+    void the_unresponsive_timeout_does_not_start_again_when_the_session_is_given_up() {
+        primary.restartAgent(new ResponseTimeouts(Duration.ofSeconds(8), Duration.ofMinutes(5)));
+        await(primary, ServerProcess.PRIMARY);
+        stop(primary.processes().postmaster().orElseThrow());
+
+        await(primary, ServerProcess.UNRESPONSIVE);
+
+        assertThat(primary.server().poll().process()).isEqualTo(ServerProcess.UNRESPONSIVE);
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.Upstream;
@@ -140,6 +141,31 @@ public final class TestServer {
                 settings.applicationDatabase(),
                 divergentWalQuota,
                 settings.reserved());
+        server = new LocalPostgresServer(changed, account, processes, ownData());
+        return server;
+    }
+
+    /** Restarts the agent with other limits for a server that is late. */
+    LocalPostgresServer restartAgent(ResponseTimeouts timeouts) {
+        server.close();
+        ServerConfig changed = new ServerConfig(
+                settings.cluster(),
+                settings.node(),
+                settings.binaries(),
+                settings.data(),
+                settings.state(),
+                settings.host(),
+                settings.port(),
+                settings.userConfig(),
+                settings.userHba(),
+                settings.superuser(),
+                settings.secrets(),
+                settings.applicationRole(),
+                settings.applicationDatabase(),
+                settings.divergentWalQuota(),
+                settings.reserved(),
+                settings.certificate(),
+                timeouts);
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;
     }
