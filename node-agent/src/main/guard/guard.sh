@@ -15,7 +15,7 @@
 #                 ended with all that works beside it, also when the data directory has been renamed: see `follow_server`.
 #   guard.SEAT.pid     the guard's pid; who finds another living guard's there has been replaced, and leaves
 #   guard.SEAT.alive   "PID CENTISECONDS": the guard's last round
-#   guard.SEAT.delay   "PID CENTISECONDS DELAY": the time and the result of the last `rehearse`, or "PID 0 0" before the first.
+#   guard.SEAT.delay   "PID CENTISECONDS DELAY": the time and the result of the last `measure_delay`, or "PID 0 0" before the first.
 #                      Guards of earlier versions do not write this file, and the agent replaces them.
 #
 # Whatever cannot be read as one of these counts as a deadline that has passed: a missing file, a garbled line, a deadline
@@ -25,7 +25,7 @@
 #
 # Delay: a round runs every 200 ms and at the deadline. The guard then signals the recorded postmaster and its children before
 # it logs or scans /proc, because a process with a pending SIGKILL executes nothing more, however long it takes to exit. The guard
-# measures this delay against the real server (`rehearse`), and the lease margin covers it.
+# measures this delay against the real server (`measure_delay`), and the lease margin covers it.
 # Two shells: a round costs little, and the process that sleeps after it ten times as much. bash can wait without one, so the
 # guard goes on in bash, where that is installed, once its first round has found nothing to do (`calm_down`). Whatever needs
 # a process is done in sh: when none can be had bash stands still for up to 15 s, while sh goes on (`again`). Where sh is bash,
@@ -53,9 +53,9 @@ fresh=50
 longest_trial=6000
 # For so long bash tries to get a process.
 longest_fork=1600
-# In centiseconds: the interval between rehearsals, and how far ahead the deadline must be for one.
-rehearsal_interval=500
-rehearsal_distance=300
+# In centiseconds: the interval between measurements, and how far ahead the deadline must be for one.
+measurement_interval=500
+measurement_distance=300
 # In centiseconds: a guard that is runnable is starved or busy, not dead, and is not replaced before this silence.
 longest_starvation=3000
 
@@ -73,7 +73,7 @@ again() {
     exec sh "$self" "$data" "$lease" "$seat" "$boot_id_file" "$fired" "$waiting_since" 2>&3 4<&-
 }
 leaving='' is_mute='' is_heard='' server_boot='' server_pid='' server_start=''
-is_ending='' next_round='' next_rehearsal=0
+is_ending='' next_round='' next_measurement=0
 trap again EXIT
 
 # From here on in sh, if it is bash that reads this. bash goes on where this program can no longer be read.
@@ -252,37 +252,48 @@ beat_while_ending() {
 # process is stopped as soon as it is found, so that a postmaster neither forks nor starts crash recovery. Returns when all have exited.
 # shellcheck disable=SC2086 # pids, to be split
 end_postgres() {
-    is_ending=yes is_logged=
+    is_ending=yes passes=0 ending_for=$order
     while :; do
-        read_clock
-        scan_start=$now
         find_processes
         [ -n "$found$unknown" ] || break
         [ -z "$found" ] || kill -KILL $found
+        passes=$((passes + 1))
         beat_while_ending
-        [ -z "$found" ] || [ -n "$is_logged" ] || { log "ending$found"; is_logged=yes; }
-        # Killed processes need CPU time to exit, and a guard with a real-time priority would leave them none between long scans.
-        # A bash that would have to fork in order to wait continues at once.
-        case $((${now:-0} - ${scan_start:-0})) in
-            0 | 1) scan_pause=0.01 ;;
-            ?) scan_pause=0.2 ;;
-            *) scan_pause=0.5 ;;
-        esac
-        [ -n "$is_bash_all" ] && [ -z "$can_wait" ] || rest "$scan_pause"
+        [ -z "$found" ] || [ $passes -gt 1 ] || log "ending$found"
+        # The second pass follows at once. It finds the processes that were forked during the first.
+        [ $passes -lt 2 ] || await_exit
+        # The agent gives a new order only when no process can write, or when the lease is valid again. The next server is not ours to kill.
+        [ ! -d "$lease" ] || read_order
+        [ "$order" = "$ending_for" ] || is_passed || break
     done
     is_ending=
 }
 
+# Waits for up to half a second until the processes that were found have exited. They need CPU time for that, and a guard with a
+# real-time priority would leave them none if it kept scanning.
+await_exit() {
+    [ -z "$is_bash_all" ] || wait_alone
+    rest 0.01
+    polls=50
+    for process in $found; do
+        while [ -e "/proc/$process/cwd" ]; do
+            polls=$((polls - 1))
+            [ $polls -gt 0 ] || return
+            rest 0.01
+        done
+    done
+}
+
 # Measures the delay that a fence would have now: how late this round began, plus the time to send the null signal to every process
 # of the real server.
-rehearse() {
+measure_delay() {
     case $value in
         [1-9]*) [ -n "$other" ] && [ -n "$next_round" ] && [ -n "$is_heard" ] || return ;;
         *) return ;;
     esac
-    [ "$now" -ge "$next_rehearsal" ] && [ $((value - now)) -gt $rehearsal_distance ] || return
+    [ "$now" -ge "$next_measurement" ] && [ $((value - now)) -gt $measurement_distance ] || return
     [ "$next_round" -le "$now" ] || next_round=$now
-    next_rehearsal=$((now + rehearsal_interval))
+    next_measurement=$((now + measurement_interval))
     signal_server 0 0 || return
     read_clock
     [ -z "$now" ] || echo "$$ $now $((now - next_round))" 1<>"$lease/guard.$seat.delay"
@@ -393,6 +404,8 @@ fire() {
         read_clock
         [ -z "$is_signalled" ] || log "sent SIGKILL to postmaster $server_pid and its children"
         end_postgres
+        # A new order that has not passed ends this fence; the agent restores the standing fence before it starts a server.
+        [ "$order" = "$ending_for" ] || is_passed || return
         fired=$order
         is_fence_due=yes
         log "no process of $data is left"
@@ -426,7 +439,7 @@ round() {
         fired='' is_fence_due=''
         [ "$value" != stop ] || leave
         beat
-        rehearse
+        measure_delay
     fi
     watch
 }

@@ -70,7 +70,8 @@ public final class LocalServers {
         Guard process = new Guard(guardScript, realTime, data, lease, clock, boot);
         StopTimeWatch trials =
                 new StopTimeWatch(guardScript, realTime, lease, clock, boot, config.guardStopTimeFloor());
-        Optional<LoadWatch> load = protection.map(applied -> new LoadWatch(applied, last, process));
+        Optional<LoadWatch> load =
+                protection.map(applied -> new LoadWatch(applied, last, process, server.upkeep()::maxConnections));
         return new LocalServer(
                 false,
                 server,

@@ -99,7 +99,7 @@ public final class DeadlineFence implements AutoCloseable {
         if (failures == 0) {
             LOG.atWarn()
                     .addKeyValue("deadline", deadline.get())
-                    .log("the lease's deadline has passed: PostgreSQL was sent SIGKILL");
+                    .log("the lease's deadline has passed: fencing PostgreSQL");
         }
         if (isFenced) {
             fenced = deadline.get();

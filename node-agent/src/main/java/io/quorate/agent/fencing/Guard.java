@@ -99,7 +99,7 @@ public final class Guard {
     }
 
     /**
-     * Replaces one guard that an earlier agent has left and that is outdated, while the other one watches the deadline. Does not wait
+     * Replaces one outdated guard, while the other one watches the deadline. Does not wait
      * for the new guard.
      */
     public synchronized void replaceOutdated() {
@@ -107,7 +107,7 @@ public final class Guard {
                 .filter(GuardSeat::isOutdated)
                 .findFirst()
                 .filter(seat -> seats.stream().allMatch(GuardSeat::isAlive) && isOrderAhead())
-                .ifPresent(GuardSeat::start);
+                .ifPresent(GuardSeat::replace);
     }
 
     /** Returns the process IDs of the guards that exist. */
@@ -116,8 +116,8 @@ public final class Guard {
     }
 
     /** Returns the latest measurement of each guard. */
-    List<Rehearsal> rehearsals() {
-        return seats.stream().flatMap(seat -> seat.lastRehearsal().stream()).toList();
+    List<FenceDelay> delays() {
+        return seats.stream().flatMap(seat -> seat.lastDelay().stream()).toList();
     }
 
     /** One of them works: it exists, is neither a zombie nor stopped, and has made a round lately. Reads a few small files. */

@@ -23,7 +23,7 @@ final class GuardFiles {
     private static final long MILLIS_PER_TICK = 10;
 
     private static final int MOST_DIGITS = 15;
-    private static final int REHEARSAL_FIELDS = 3;
+    private static final int DELAY_FIELDS = 3;
 
     private final Path directory;
     private final BootId boot;
@@ -96,16 +96,16 @@ final class GuardFiles {
                 .map(ticks -> Duration.ofMillis(ticks * MILLIS_PER_TICK));
     }
 
-    /** Returns the last rehearsal of the guard with this pid. A guard of an earlier version reports none. */
-    Optional<Rehearsal> lastRehearsal(String seat, long pid) {
+    /** Returns the last measurement of the guard with this pid. A guard of an earlier version reports none. */
+    Optional<FenceDelay> lastDelay(String seat, long pid) {
         List<Long> fields = read("guard." + seat + ".delay")
                 .flatMap(text -> text.lines().findFirst())
                 .stream()
                 .flatMap(line -> Stream.of(line.split(" ", -1)))
                 .flatMap(field -> number(field).stream())
                 .toList();
-        return fields.size() == REHEARSAL_FIELDS && fields.get(0) == pid
-                ? Optional.of(new Rehearsal(
+        return fields.size() == DELAY_FIELDS && fields.get(0) == pid
+                ? Optional.of(new FenceDelay(
                         Duration.ofMillis(fields.get(1) * MILLIS_PER_TICK),
                         Duration.ofMillis(fields.get(2) * MILLIS_PER_TICK)))
                 : Optional.empty();

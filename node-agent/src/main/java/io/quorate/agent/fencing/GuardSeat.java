@@ -26,6 +26,7 @@ final class GuardSeat {
     /** A guard that is runnable is starved or busy. It is replaced only after this silence. */
     static final Duration LONGEST_STARVATION = Duration.ofSeconds(30);
 
+    private static final int MOST_REPLACEMENTS = 3;
     private static final Logger LOG = LoggerFactory.getLogger(GuardSeat.class);
 
     private final String name;
@@ -34,6 +35,10 @@ final class GuardSeat {
     private final Path leaseDirectory;
     private final BootClock clock;
     private final GuardFiles files;
+
+    /** Accessed only under the lock of {@link Guard}. */
+    private int replacements;
+
     private volatile @Nullable Started lastStart;
     private volatile @Nullable Recognised recognised;
 
@@ -78,14 +83,20 @@ final class GuardSeat {
     }
 
     /**
-     * Returns whether the guard was left by an earlier agent, and either runs an earlier version of the script or lacks the priority that
-     * guards get now. This agent replaces it at most once.
+     * Returns whether the guard either runs an earlier version of the script or lacks the priority that
+     * guards get now. The other guard may win the race to restart it, so the agent tries a few times.
      */
     boolean isOutdated() {
-        return lastStart == null
+        return replacements < MOST_REPLACEMENTS
                 && livingGuard()
-                        .filter(pid -> files.lastRehearsal(name, pid).isEmpty() || lacksPriority(pid))
+                        .filter(pid -> files.lastDelay(name, pid).isEmpty() || lacksPriority(pid))
                         .isPresent();
+    }
+
+    /** Replaces a guard that {@link #isOutdated}. */
+    void replace() {
+        replacements++;
+        start();
     }
 
     private boolean lacksPriority(long pid) {
@@ -96,8 +107,8 @@ final class GuardSeat {
         }
     }
 
-    Optional<Rehearsal> lastRehearsal() {
-        return livingGuard().flatMap(pid -> files.lastRehearsal(name, pid));
+    Optional<FenceDelay> lastDelay() {
+        return livingGuard().flatMap(pid -> files.lastDelay(name, pid));
     }
 
     /** The guard here exists, working or not. */

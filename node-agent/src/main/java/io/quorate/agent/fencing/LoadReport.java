@@ -9,7 +9,7 @@ import java.util.Optional;
  * Describes how the load of the running server can affect fencing.
  *
  * @param method how the agent is protected; empty if the agent is not protected, or if none of its guards is
- * @param processes how many processes the server has
+ * @param processes how many processes the estimate allows for
  * @param stopTime see {@link ServerStopTime}
  */
 public record LoadReport(Optional<ProtectionMethod> method, int processes, Duration stopTime) {

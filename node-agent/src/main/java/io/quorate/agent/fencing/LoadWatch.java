@@ -6,7 +6,6 @@ import io.quorate.agent.scheduling.LoadProtection;
 import io.quorate.agent.scheduling.Protection;
 import io.quorate.agent.scheduling.ProtectionMethod;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,15 +25,27 @@ public final class LoadWatch implements AutoCloseable {
     private final LoadProtection protection;
     private final LastServer server;
     private final Guard guard;
+    private final ConnectionLimit connectionLimit;
     private final Thread thread = new Thread(this::watch, "load-watch");
     private final ServerStopTime stopTime = new ServerStopTime();
     private volatile Optional<LoadReport> report = Optional.empty();
 
     private long adoptedPostmaster;
+    private long limitedPostmaster;
+    private int maxConnections;
     private Duration lastMeasuredAt = Duration.ZERO;
     private String lastLogged = "";
+    private String lastWarning = "";
 
-    public LoadWatch(LoadProtection protection, LastServer server, Guard guard) {
+    /** Reads the server's {@code max_connections}. */
+    @FunctionalInterface
+    public interface ConnectionLimit {
+        /** @throws IOException if it cannot be read now */
+        int read() throws IOException, InterruptedException;
+    }
+
+    public LoadWatch(LoadProtection protection, LastServer server, Guard guard, ConnectionLimit connectionLimit) {
+        this.connectionLimit = connectionLimit;
         this.protection = protection;
         this.server = server;
         this.guard = guard;
@@ -78,16 +89,46 @@ public final class LoadWatch implements AutoCloseable {
             }
         } catch (IOException exited) {
             LOG.atDebug().setCause(exited).log("a process exited while its scheduling priority was read");
-        } catch (UncheckedIOException failed) {
-            log("could not check the protection from PostgreSQL's load: " + failed.getMessage());
+        } catch (RuntimeException failed) {
+            warn("could not check the protection from PostgreSQL's load: " + failed);
+            report = report.map(last -> new LoadReport(Optional.empty(), last.processes(), last.stopTime()));
         }
+    }
+
+    /** A server that cannot be adopted is still assessed, and is then reported as unprotected. */
+    private void adopt(long postmaster) throws InterruptedException {
+        adoptedPostmaster = postmaster;
+        stopTime.reset();
+        try {
+            protection.adopt(postmaster);
+        } catch (IOException e) {
+            warn("could not apply the load protection to postmaster " + postmaster + ": " + e.getMessage());
+        }
+    }
+
+    /**
+     * Returns how many processes the estimate allows for. A primary that is partitioned or starved cannot extend its lease any more, and
+     * that is when clients open more connections. So where sessions compete with the guards, the connection limit counts.
+     */
+    private int processesOf(long postmaster, Protection guards) throws InterruptedException {
+        int present = ProcessStatus.childrenOf(postmaster).size() + 1;
+        if (guards.sessionWeight() == 0) {
+            return present;
+        }
+        if (postmaster != limitedPostmaster) {
+            try {
+                maxConnections = connectionLimit.read();
+                limitedPostmaster = postmaster;
+            } catch (IOException e) {
+                warn(String.valueOf(e.getMessage()));
+            }
+        }
+        return Math.max(present, maxConnections);
     }
 
     private void check(long postmaster) throws IOException, InterruptedException {
         if (postmaster != adoptedPostmaster) {
-            protection.adopt(postmaster);
-            stopTime.reset();
-            adoptedPostmaster = postmaster;
+            adopt(postmaster);
         }
         LoadReport next = assess(postmaster);
         if (next.method().isEmpty() && report.flatMap(LoadReport::method).isPresent()) {
@@ -97,11 +138,11 @@ public final class LoadWatch implements AutoCloseable {
         }
         report = Optional.of(next);
         log(next.method()
-                .map(method -> "the agent is protected from PostgreSQL's load by the method " + method.word())
+                .map(method -> "the agent is protected from PostgreSQL's load (method \"" + method.word() + "\")")
                 .orElse("the agent is not protected from PostgreSQL's load"));
     }
 
-    private LoadReport assess(long postmaster) throws IOException {
+    private LoadReport assess(long postmaster) throws IOException, InterruptedException {
         Protection agent = protection.assess(ProcessHandle.current().pid(), postmaster);
         List<Protection> guards = new ArrayList<>();
         for (long pid : guard.pids()) {
@@ -111,20 +152,27 @@ public final class LoadWatch implements AutoCloseable {
         Protection best = guards.stream()
                 .min(Comparator.comparingDouble(Protection::sessionWeight))
                 .orElse(agent);
-        guard.rehearsals().stream()
-                .sorted(Comparator.comparing(Rehearsal::at))
-                .filter(rehearsal -> rehearsal.at().compareTo(lastMeasuredAt) > 0)
+        guard.delays().stream()
+                .sorted(Comparator.comparing(FenceDelay::at))
+                .filter(measurement -> measurement.at().compareTo(lastMeasuredAt) > 0)
                 .forEachOrdered(this::record);
-        int processes = ProcessStatus.childrenOf(postmaster).size() + 1;
+        int processes = processesOf(postmaster, best);
         int processors = Math.min(Runtime.getRuntime().availableProcessors(), ProcessStatus.processorsOf(postmaster));
         Optional<ProtectionMethod> method =
                 agent.method().filter(own -> best.method().isPresent());
         return new LoadReport(method, processes, stopTime.estimate(processes, processors, best.sessionWeight()));
     }
 
-    private void record(Rehearsal rehearsal) {
-        lastMeasuredAt = rehearsal.at();
-        stopTime.measured(rehearsal.delay());
+    private void record(FenceDelay measurement) {
+        lastMeasuredAt = measurement.at();
+        stopTime.measured(measurement.delay());
+    }
+
+    private void warn(String message) {
+        if (!message.equals(lastWarning)) {
+            lastWarning = message;
+            LOG.atWarn().log(message);
+        }
     }
 
     private void log(String message) {

@@ -118,14 +118,12 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         boolean isInterrupted = false;
         try {
             killKnownServer();
-            for (long scanStart = start; !isNoneLeftAfterSignals(); scanStart = System.nanoTime()) {
+            for (int pass = 1; !isNoneLeftAfterSignals(pass > 1, start + deadline.toNanos()); pass++) {
                 if (System.nanoTime() - start >= deadline.toNanos()) {
                     return living().isEmpty();
                 }
                 isInterrupted |= Thread.interrupted();
-                // Killed processes need CPU time to exit, and an agent with a real-time priority must leave them some.
-                LockSupport.parkNanos(
-                        Math.min(LONGEST_PAUSE_NANOS, Math.max(RESCAN_NANOS, System.nanoTime() - scanStart)));
+                LockSupport.parkNanos(RESCAN_NANOS);
             }
             return true;
         } finally {
@@ -159,10 +157,28 @@ public final class DataDirectoryProcesses implements ServerProcesses {
                 .ifPresent(ProcessHandle::destroyForcibly);
     }
 
-    private boolean isNoneLeftAfterSignals() {
+    /** Killed processes need CPU time to exit, and an agent with a real-time priority would leave them none if it kept scanning. */
+    private static void awaitExit(List<Living> killed, long endNanos) {
+        long start = System.nanoTime();
+        for (Living process : killed) {
+            while (directoryOf(process.pid()) != null) {
+                long now = System.nanoTime();
+                if (now - start >= LONGEST_PAUSE_NANOS || now - endNanos >= 0) {
+                    return;
+                }
+                LockSupport.parkNanos(RESCAN_NANOS);
+            }
+        }
+    }
+
+    /** @param waits false for the first pass, so that the second one finds at once what was forked meanwhile */
+    private boolean isNoneLeftAfterSignals(boolean waits, long endNanos) {
         try {
             List<Living> found = living();
             kill(found);
+            if (waits) {
+                awaitExit(found, endNanos);
+            }
             return found.isEmpty();
         } catch (UncheckedIOException notKnown) {
             // Tried again until the deadline; the last look, after it, throws for the caller to see.

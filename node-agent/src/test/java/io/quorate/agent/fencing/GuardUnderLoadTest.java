@@ -53,6 +53,27 @@ class GuardUnderLoadTest {
     }
 
     @Test
+    void a_guard_that_is_still_fencing_stops_when_it_gets_a_new_order() throws IOException {
+        // This copy of the script never sees the end of its scan, like a guard whose killed processes are slow to exit.
+        Path slow = Files.writeString(
+                Files.createDirectory(directory.resolve("slow")).resolve("guard.sh"),
+                Files.readString(GuardScene.SCRIPT).replace("[ -n \"$seen\" ] || unknown=yes", "unknown=yes"));
+        scene.close();
+        scene = new GuardScene(directory, slow);
+        scene.startIdleGuard();
+        long old = scene.server.startPostmaster();
+        scene.guard.arm(scene.clock.now());
+        scene.awaitEnded(old);
+
+        scene.guard.markNoLease();
+        scene.awaitRounds();
+        long next = scene.server.startPostmaster();
+        scene.awaitRounds();
+
+        assertThat(StandInServer.isLiving(next)).as(scene.guardLog()).isTrue();
+    }
+
+    @Test
     void the_agent_kills_the_children_of_the_known_postmaster_without_a_scan() {
         long postmaster = scene.server.startPostmasterWithChildren(SESSIONS);
         List<Long> sessions = ProcessStatus.childrenOf(postmaster);
@@ -98,9 +119,9 @@ class GuardUnderLoadTest {
         scene.guard.arm(scene.clock.now().plusSeconds(3600));
 
         scene.await(
-                "a rehearsal of each guard",
-                () -> scene.guard.rehearsals().stream()
-                                .filter(rehearsal -> rehearsal.at().compareTo(armedAt) >= 0)
+                "a measurement of each guard",
+                () -> scene.guard.delays().stream()
+                                .filter(measurement -> measurement.at().compareTo(armedAt) >= 0)
                                 .count()
                         == 2);
         assertThat(ProcessStatus.of(postmaster))

@@ -79,6 +79,19 @@ public final class ServerUpkeep {
         }
     }
 
+    /**
+     * Returns {@code max_connections} as the configuration files have it. It needs no session, and may be called from any thread.
+     *
+     * @throws IOException if PostgreSQL cannot read its configuration
+     */
+    public int maxConnections() throws IOException, InterruptedException {
+        try {
+            return Integer.parseInt(on.programs().configured("max_connections", Deadline.in(Duration.ofSeconds(10))));
+        } catch (OperationFailed | NumberFormatException e) {
+            throw new IOException("could not read max_connections: " + e.getMessage(), e);
+        }
+    }
+
     /** The WAL archive that this server feeds, for a thread of its own. */
     public ServerArchive archive() {
         return archive;
