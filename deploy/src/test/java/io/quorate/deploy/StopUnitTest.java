@@ -75,13 +75,14 @@ class StopUnitTest {
     @Test
     void controllers_are_disabled_only_if_systemd_would_start_the_next_agent_in_the_services_own_group()
             throws IOException {
-        Path processes = Files.createFile(folder.resolve("cgroup.procs"));
-        Path controllers = Files.writeString(folder.resolve("cgroup.subtree_control"), "cpu memory\n");
+        Path group = Files.createDirectory(folder.resolve("quorate-agent.service"));
+        String call = "exec sh \"$0\" " + Files.createFile(group.resolve("cgroup.procs"));
+        Path controllers = Files.writeString(group.resolve("cgroup.subtree_control"), "cpu memory\n");
 
-        assertThat(run("echo agent", "exec sh \"$0\" " + processes).exitCode()).isZero();
+        assertThat(run("echo 'systemd 257 (257.4)'", call).exitCode()).isZero();
         assertThat(controllers).hasContent("cpu memory");
 
-        assertThat(run("exit 0", "exec sh \"$0\" " + processes).exitCode()).isZero();
+        assertThat(run("echo 'systemd 252 (252.38)'", call).exitCode()).isZero();
         assertThat(controllers).hasContent("cpu memory\n-cpu\n-memory");
     }
 
