@@ -36,9 +36,9 @@ delay_after() {
 
 # Prints a text that changes while the checkpointer of this postmaster writes pages, or wakes up in a long fsync().
 checkpoint_progress() {
-    local pid title name value state
+    local pid title='' name value state=''
     for pid in $(cat "/proc/$1/task/$1/children" 2>/dev/null); do
-        read -r -d '' title 2>/dev/null <"/proc/$pid/cmdline"
+        read -r -d '' title 2>/dev/null <"/proc/$pid/cmdline" || continue
         [[ $title == *": checkpointer"* ]] || continue
         while read -r name value _; do
             case $name in

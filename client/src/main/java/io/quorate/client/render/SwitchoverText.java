@@ -7,6 +7,9 @@ import java.util.Locale;
 public final class SwitchoverText {
     private static final double MS_PER_SECOND = 1_000.0;
 
+    /** An agent puts this into the detail. The target may have been promoted all the same, by a failover. */
+    private static final String LEASE_EXPIRED = " expired during the switchover";
+
     private final String command;
     private final boolean isDryRun;
 
@@ -42,6 +45,9 @@ public final class SwitchoverText {
         String after = last.getElapsedMs() > 0 ? " after " + Quantities.seconds(last.getElapsedMs()) : "";
         if (last.getSucceeded()) {
             return command + " done" + after + ": " + last.getPrimary() + " is primary, epoch " + last.getEpoch()
+                    + (detail.contains(LEASE_EXPIRED)
+                            ? "; the old primary was killed, because its lease" + LEASE_EXPIRED
+                            : "")
                     + (last.getMissingCount() == 0
                             ? ""
                             : "; still missing: " + String.join("; ", last.getMissingList()));

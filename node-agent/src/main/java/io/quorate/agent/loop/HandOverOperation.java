@@ -10,19 +10,19 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
-import io.quorate.agent.observation.StandbyLoss;
 import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lsn;
-import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -50,6 +50,11 @@ final class HandOverOperation {
     private final boolean mayPutOff;
     private final Limits limits;
     private final ReplayLag lag;
+
+    /** The end of the lease as the running step last saw it. A late renewal may extend the lease after PostgreSQL was killed. */
+    private OptionalLong leaseEndNanos = OptionalLong.empty();
+
+    private boolean wasKilledAtLeaseEnd;
 
     /**
      * @param stopped runs when the server has stopped: the loop may have seen it run a moment ago
@@ -119,24 +124,21 @@ final class HandOverOperation {
     /** Returns how the attempt has ended if the checkpoint did not complete. */
     private Optional<ActionResult<End>> checkpoint() {
         phase.accept(SwitchoverActivity.CHECKPOINT);
-        StandbyLoss standbys = new StandbyLoss(parts.self(), parts.statuses()::others, parts.nanoTime());
-        BooleanSupplier isInTime = limits.checkpoint().start(parts.nanoTime());
+        BooleanSupplier isInTime = watchingLease(limits.checkpoint());
         ActionResult<Void> checkpoint = parts.server()
                 .checkpoint(limits.checkpoint().time(), () -> {
                     sampleLag();
-                    return isInTime.getAsBoolean()
-                            && isStillAsked()
-                            && standbys.lost().isEmpty();
+                    return isInTime.getAsBoolean() && isStillAsked();
                 });
         if (!(checkpoint instanceof ActionResult.Failed<Void> failed)) {
             return Optional.empty();
         }
+        noticeKill();
         if (!isStillAsked()) {
             return Optional.of(calledOff(OVERTAKEN, false));
         }
-        Optional<NodeId> lost = standbys.lost().filter(standby -> !hasLeaseExpired());
-        if (lost.isPresent()) {
-            return Optional.of(putOff(lost.get() + " stopped streaming during the checkpoint"));
+        if (failed.reason().contains(PostgresServer.COMMITS_BLOCKED) && !hasLeaseExpired()) {
+            return Optional.of(putOff(PostgresServer.COMMITS_BLOCKED));
         }
         String reason = isInTime.getAsBoolean() ? failed.reason() : "it did not finish within half of --timeout";
         return Optional.of(calledOff("the checkpoint failed: " + reason, false));
@@ -175,8 +177,9 @@ final class HandOverOperation {
             return Optional.of("PostgreSQL on " + asked.to() + " is slow, so its WAL position may be out of date");
         }
         if (!isReplayClose()) {
-            return Optional.of(asked.to() + " has " + (bytesToReplay() >> 20)
-                    + " MB to replay, and nobody could write before it has; readers there may hold it up");
+            return Optional.of(
+                    asked.to() + " has " + (bytesToReplay() >> 20)
+                            + " MB to replay, and clients could not write until it has replayed them; queries on the standby may delay replay");
         }
         ActionResult<List<String>> staying = parts.server().unendingSessions(QUESTION);
         if (staying instanceof ActionResult.Failed<List<String>> failed) {
@@ -214,9 +217,9 @@ final class HandOverOperation {
         // The stop refuses new connections and ends the others; every start after it refuses clients until they are
         // admitted.
         phase.accept("switchover: stopping PostgreSQL");
-        ActionResult<WalPosition> stop =
-                parts.server().shutDown(limits.stop().time(), limits.stop().start(parts.nanoTime()));
+        ActionResult<WalPosition> stop = parts.server().shutDown(limits.stop().time(), watchingLease(limits.stop()));
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
+            noticeKill();
             // Clients are out already: it is back for them the sooner it has ended.
             boolean unused = parts.server().endAtOnce(END);
             stopped.run();
@@ -300,9 +303,26 @@ final class HandOverOperation {
                 : new End.NotKnown();
     }
 
+    private BooleanSupplier watchingLease(StopLimit limit) {
+        BooleanSupplier isInTime = limit.start(parts.nanoTime());
+        return () -> {
+            long now = parts.nanoTime().getAsLong();
+            leaseEndNanos = OptionalLong.of(
+                    now + parts.clock().remaining().orElse(Duration.ZERO).toNanos());
+            return isInTime.getAsBoolean();
+        };
+    }
+
+    private void noticeKill() {
+        wasKilledAtLeaseEnd = leaseEndNanos.isPresent()
+                && parts.nanoTime().getAsLong() - leaseEndNanos.getAsLong() >= 0
+                && parts.processes().postmaster().isEmpty();
+    }
+
     /** The guards kill PostgreSQL when the lease expires, and the running step only sees a server that has gone. */
     private boolean hasLeaseExpired() {
-        return !parts.clock().isSafe() && !parts.log().applied().state().pause().holdsDecisions();
+        return (wasKilledAtLeaseEnd || !parts.clock().isSafe())
+                && !parts.log().applied().state().pause().holdsDecisions();
     }
 
     private ActionResult<End> calledOff(String cause, boolean serverIsDown) {

@@ -10,7 +10,6 @@ import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.observation.StandbyLoss;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Complaint;
 import io.quorate.agent.postgres.DoubtSteps;
@@ -319,8 +318,7 @@ final class NodeActions {
             memory.comesBack();
         }
         orders.begun();
-        StandbyLoss standbys = new StandbyLoss(parts.self(), parts.statuses()::others, parts.nanoTime());
-        return run("restarting", false, orders.stopping(parts.server(), standbys), orders::stopped);
+        return run("restarting", false, orders.stopping(parts.server()), orders::stopped);
     }
 
     private boolean keepSlots(NodeView view) {

@@ -3,7 +3,6 @@ package io.quorate.agent.loop;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
-import io.quorate.agent.observation.StandbyLoss;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
@@ -79,11 +78,11 @@ final class ServerRequests {
     }
 
     /** For the operation thread. */
-    Supplier<ActionResult<Void>> stopping(PostgresServer server, StandbyLoss standbys) {
+    Supplier<ActionResult<Void>> stopping(PostgresServer server) {
         Runnable meanwhile = whileDown;
         whileDown = () -> {};
         return () -> {
-            ActionResult<Void> stopped = stop(server, standbys);
+            ActionResult<Void> stopped = stop(server);
             if (stopped instanceof ActionResult.Done<Void>) {
                 meanwhile.run();
             }
@@ -92,13 +91,9 @@ final class ServerRequests {
     }
 
     /** What does not stop in order is ended: it is to be started again in any case. */
-    private static ActionResult<Void> stop(PostgresServer server, StandbyLoss standbys) {
-        if (server.checkpoint(CHECKPOINT, () -> standbys.lost().isEmpty())
-                instanceof ActionResult.Failed<Void> failed) {
-            return standbys.lost()
-                    .<ActionResult<Void>>map(
-                            node -> ActionResult.failed(node + " stopped streaming during the checkpoint"))
-                    .orElse(failed);
+    private static ActionResult<Void> stop(PostgresServer server) {
+        if (server.checkpoint(CHECKPOINT) instanceof ActionResult.Failed<Void> failed) {
+            return failed;
         }
         return server.stopFast(STOP) instanceof ActionResult.Failed<WalPosition> failed && !server.endAtOnce(END)
                 ? ActionResult.failed(failed.reason())

@@ -12,7 +12,6 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.observation.StandbyLoss;
 import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
@@ -27,7 +26,6 @@ import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -244,12 +242,7 @@ final class StopOperation {
             phase.accept("stopping the node: checkpoint");
             // One that fails makes the shutdown longer, and no less orderly.
             StopLimit limit = request.limits().checkpoint();
-            BooleanSupplier isInTime = limit.start(parts.nanoTime());
-            StandbyLoss standbys = new StandbyLoss(parts.self(), parts.statuses()::others, parts.nanoTime());
-            ActionResult<Void> unused = parts.server()
-                    .checkpoint(
-                            limit.time(),
-                            () -> isInTime.getAsBoolean() && standbys.lost().isEmpty());
+            ActionResult<Void> unused = parts.server().checkpoint(limit.time(), limit.start(parts.nanoTime()));
         }
         phase.accept("stopping the node: stopping PostgreSQL");
         StopLimit remaining = request.remaining();

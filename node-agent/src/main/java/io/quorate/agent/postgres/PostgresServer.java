@@ -26,6 +26,8 @@ import java.util.function.BooleanSupplier;
  * No method throws for what can go wrong outside: it returns {@link ActionResult.Failed}.
  */
 public interface PostgresServer {
+    /** Part of the reason for a {@link #checkpoint} that was abandoned so that the synchronous standbys can be changed. */
+    String COMMITS_BLOCKED = "commits are waiting for a synchronous standby";
 
     /**
      * Tells of which database system the cluster's data are: others that stand in their place are left alone. To be called as often as one likes;

@@ -18,6 +18,8 @@ import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -195,8 +197,15 @@ public final class LiveSettings {
      * killed. An empty text removes them. The first line of the file is the value that a concurrent reload waits for.
      */
     public synchronized void writeTemporary(String parameters) throws IOException {
-        String token = Files.readString(files.reload()).lines().findFirst().orElse("");
-        writer.writeForThisRun(files.reload(), token + "\n" + parameters);
+        String before = Files.readString(files.reload());
+        String text = before.lines().findFirst().orElse("") + "\n" + parameters;
+        if (text.length() == before.length()) {
+            // Replacing a file makes ext4 write it to the disk, which waits behind the checkpoint that is to be slowed
+            // down.
+            Files.writeString(files.reload(), text, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
+        } else {
+            writer.writeForThisRun(files.reload(), text);
+        }
     }
 
     /**

@@ -54,7 +54,7 @@ public final class ServerStop {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("PostgreSQL does not stop in order, and is ended");
+                    .log("PostgreSQL did not shut down cleanly and is killed");
         }
         if (!on.processes().endAll(END_LIMIT)) {
             throw new OperationFailed("these processes of the server do not end: "

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /** Those for whose end a stop of the server waits before it shuts the data down. */
 final class StoppingSessions {
     /** How long the remaining processes may neither exit nor work. Dropping temporary tables and removing files count as work. */
-    private static final Duration LONGEST_GOODBYE = Duration.ofSeconds(3);
+    private static final Duration EXIT_STALL_LIMIT = Duration.ofSeconds(3);
 
     private static final int MOST_MEASURED = 50;
     private static final Duration LOOK = Duration.ofMillis(100);
@@ -33,8 +33,9 @@ final class StoppingSessions {
     private final ServerContext on;
     private final Map<Long, String> known;
     private Set<Long> left = Set.of();
+    private boolean hasLooked;
     private long changes;
-    private final Deadline patience = Deadline.afterStall(LONGEST_GOODBYE, exitsOr(new ProcessWork(this::remaining)));
+    private final Deadline patience = Deadline.afterStall(EXIT_STALL_LIMIT, exitsOr(new ProcessWork(this::remaining)));
     private Deadline nextLook = Deadline.in(LOOK);
 
     private StoppingSessions(ServerContext on, Map<Long, String> known) {
@@ -81,6 +82,11 @@ final class StoppingSessions {
             nextLook = Deadline.in(LOOK);
             Set<Long> now = new HashSet<>(on.processes().all());
             on.processes().postmaster().ifPresent(now::remove);
+            // The postmaster still forks a child to refuse each connection. Those must not count as progress.
+            if (hasLooked) {
+                now.retainAll(left);
+            }
+            hasLooked = true;
             now.removeIf(pid -> OTHERS.matcher(title(pid)).find());
             if (now.isEmpty() || !now.equals(left)) {
                 changes++;

@@ -12,21 +12,31 @@ import java.time.Duration;
  */
 final class CheckpointPace {
     private static final double FIRST_BURST_BYTES = 2 << 20;
-    private static final double LARGEST_STEP = 0.5;
-    private static final double GROWTH = 1.5;
+    private static final double LARGEST_STEP = 0.25;
+    private static final double REDUCTION = 3;
+    private static final double GROWTH = 1.3;
     private static final double GROWTH_AFTER_CONGESTION = 1.1;
     private static final double GROWTH_WHILE_CONGESTED = 1.2;
+
+    /** A pause lasts this many times the latency, so that the queue drains although clients write too. */
+    private static final double PAUSE_PER_LATENCY = 1.5;
+
+    private static final double LARGEST_PAUSE = 0.5;
+
+    private static final int SLOW_FLUSHES_TO_ADAPT = 5;
+    private static final Duration HIGHEST_LIMIT = Duration.ofSeconds(1);
 
     /** With this target the checkpointer no longer sleeps. */
     private static final double SMALLEST_TARGET = 1e-6;
 
     private final double configuredTarget;
     private final double smallestStep;
-    private final Duration latencyLimit;
+    private Duration latencyLimit;
     private double target;
-    private double lowestTarget;
     private double step;
+    private int slowFlushes;
     private boolean wasCongested;
+    private boolean hasBeenCongested;
 
     /** @param dirtyBytes an estimate of what the checkpoint has to write */
     CheckpointPace(double configuredTarget, long dirtyBytes, Duration latencyLimit) {
@@ -34,26 +44,48 @@ final class CheckpointPace {
         this.latencyLimit = latencyLimit;
         this.smallestStep = Math.min(LARGEST_STEP, FIRST_BURST_BYTES / Math.max(1, dirtyBytes));
         this.target = configuredTarget;
-        this.lowestTarget = configuredTarget;
         this.step = smallestStep;
     }
 
-    /** Takes the latency of a WAL flush that started after the previous target took effect, and returns the next target. */
-    double next(Duration flushLatency) {
+    /**
+     * Returns the next target.
+     *
+     * @param flushLatency of a WAL flush that started after the previous target took effect
+     * @param elapsed since this object began to pace the checkpoint
+     */
+    double next(Duration flushLatency, Duration elapsed) {
+        adaptLimit(flushLatency);
         boolean isCongested = flushLatency.compareTo(latencyLimit) > 0;
         if (isCongested) {
             step *= wasCongested ? GROWTH_WHILE_CONGESTED : 1;
         } else if (wasCongested) {
-            step /= 2;
+            step /= REDUCTION;
         } else {
-            // Above the lowest target so far the checkpointer may still be pausing, so a short latency says little.
-            step *= target <= lowestTarget ? GROWTH : GROWTH_AFTER_CONGESTION;
+            step *= hasBeenCongested ? GROWTH_AFTER_CONGESTION : GROWTH;
         }
         step = Math.min(LARGEST_STEP, Math.max(smallestStep, step));
         wasCongested = isCongested;
-        double next = isCongested ? target * (1 + step) : target / (1 + step);
+        hasBeenCongested |= isCongested;
+        double pause =
+                Math.min(LARGEST_PAUSE, PAUSE_PER_LATENCY * flushLatency.toNanos() / Math.max(1, elapsed.toNanos()));
+        double next = isCongested ? target * (1 + Math.max(step, pause)) : target / (1 + step);
         target = Math.min(configuredTarget, Math.max(SMALLEST_TARGET, next));
-        lowestTarget = Math.min(lowestTarget, target);
         return target;
+    }
+
+    /** Returns the latency above which the disk counts as congested. */
+    Duration latencyLimit() {
+        return latencyLimit;
+    }
+
+    /** Raises the limit if flushes stay slow at the configured pace: the clients' own load is the cause then, as after a promotion. */
+    private void adaptLimit(Duration flushLatency) {
+        boolean isSlowAnyway = target >= configuredTarget && flushLatency.compareTo(latencyLimit) > 0;
+        slowFlushes = isSlowAnyway ? slowFlushes + 1 : 0;
+        if (slowFlushes >= SLOW_FLUSHES_TO_ADAPT) {
+            Duration raised = flushLatency.plus(flushLatency.dividedBy(2));
+            latencyLimit = raised.compareTo(HIGHEST_LIMIT) < 0 ? raised : HIGHEST_LIMIT;
+            step = smallestStep;
+        }
     }
 }

@@ -55,22 +55,23 @@ public final class Checkpoints {
             }
         }
         stops.incrementAndGet();
-        run(stall, isWanted);
+        run(stall, isWanted, new ClientWatch(on)::requireClientsCanWrite);
     }
 
     /** Runs the first checkpoint on a new timeline, unless the checkpoint before a stop takes its place. */
     public void runAfterPromotion(Deadline stall)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         long before = stops.get();
-        run(stall, () -> stops.get() == before);
+        run(stall, () -> stops.get() == before, () -> {});
     }
 
-    private void run(Deadline stall, BooleanSupplier isWanted)
+    private void run(Deadline stall, BooleanSupplier isWanted, ServerSession.Poll check)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         ServerSession.Poll requireWanted = () -> {
             if (!isWanted.getAsBoolean()) {
                 throw new OperationFailed("cancelled before it completed");
             }
+            check.run();
         };
         running.lockInterruptibly();
         try (ServerWork work = ServerWork.of(on, "checkpoint");

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +31,7 @@ final class PacedCheckpoint implements AutoCloseable {
     private static final String FLUSH = "SELECT pg_logical_emit_message(true, 'quorate', 'probe')";
 
     private static final Duration TOLERATED_LATENCY = Duration.ofMillis(100);
+    private static final Duration LARGEST_BASELINE = Duration.ofMillis(200);
     private static final Duration INTERVAL = Duration.ofMillis(100);
     private static final Duration RESTORE_LIMIT = Duration.ofSeconds(10);
     private static final int BASELINE_FLUSHES = 3;
@@ -51,12 +53,13 @@ final class PacedCheckpoint implements AutoCloseable {
         this.requireWanted = requireWanted;
         this.checkpointer = session.text("SELECT pid" + CHECKPOINTER);
         this.configuredTarget = Double.parseDouble(session.text("SHOW " + TARGET));
-        Duration baseline = flushLatency();
+        Duration baseline = flushLatency(requireWanted);
         for (int i = 1; i < BASELINE_FLUSHES; i++) {
-            Duration latency = flushLatency();
+            Duration latency = flushLatency(requireWanted);
             baseline = latency.compareTo(baseline) < 0 ? latency : baseline;
         }
-        this.latencyLimit = baseline.multipliedBy(2).plus(TOLERATED_LATENCY);
+        this.latencyLimit =
+                TOLERATED_LATENCY.plus(baseline.compareTo(LARGEST_BASELINE) < 0 ? baseline : LARGEST_BASELINE);
     }
 
     /** Returns false if the target was set with ALTER SYSTEM or on the command line, which override the agent's configuration files. */
@@ -77,13 +80,14 @@ final class PacedCheckpoint implements AutoCloseable {
     /** Speeds up a checkpoint that is already running, because a new one cannot start before it completes. */
     void finishRunning(long dirtyBytes) throws IOException, SQLException, OperationFailed, InterruptedException {
         CheckpointPace pace = new CheckpointPace(configuredTarget, dirtyBytes, latencyLimit);
+        long began = System.nanoTime();
         String lastCompleted = lastCompleted();
         while (session.isTrue("SELECT wait_event IS DISTINCT FROM 'CheckpointerMain'" + CHECKPOINTER)
                 && lastCompleted().equals(lastCompleted)) {
             if (deadline.hasPassed()) {
                 throw new OperationFailed("the running checkpoint did not finish " + deadline.describe());
             }
-            adjust(pace);
+            adjust(pace, began);
             Thread.sleep(INTERVAL.toMillis());
         }
     }
@@ -99,20 +103,32 @@ final class PacedCheckpoint implements AutoCloseable {
                 ? "SELECT pg_backup_start('quorate checkpoint', false)"
                 : "SELECT pg_start_backup('quorate checkpoint', false, false)";
         CheckpointPace pace = new CheckpointPace(configuredTarget, dirtyBytes, latencyLimit);
+        long began = System.nanoTime();
         setTarget(configuredTarget);
         try (ServerSession backup = on.sessions().openNew(deadline)) {
-            backup.executeLong(start, deadline, () -> adjust(pace));
+            backup.executeLong(start, deadline, () -> adjust(pace, began));
         }
     }
 
-    private void adjust(CheckpointPace pace) throws IOException, SQLException, OperationFailed, InterruptedException {
+    private void adjust(CheckpointPace pace, long beganNanos)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
         requireWanted.run();
-        setTarget(pace.next(flushLatency()));
+        Deadline tolerated = Deadline.in(pace.latencyLimit());
+        AtomicBoolean isPaused = new AtomicBoolean();
+        Duration latency = flushLatency(() -> {
+            requireWanted.run();
+            // The queue would never drain if the checkpointer kept writing at its present rate while the flush waits.
+            if (tolerated.hasPassed() && !isPaused.getAndSet(true)) {
+                setTarget(configuredTarget);
+            }
+        });
+        setTarget(pace.next(latency, Duration.ofNanos(System.nanoTime() - beganNanos)));
     }
 
-    private Duration flushLatency() throws IOException, SQLException, OperationFailed, InterruptedException {
+    private Duration flushLatency(ServerSession.Poll whileWaiting)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
         long start = System.nanoTime();
-        session.executeLong(FLUSH, deadline, requireWanted);
+        session.executeLong(FLUSH, deadline, whileWaiting);
         return Duration.ofNanos(System.nanoTime() - start);
     }
 

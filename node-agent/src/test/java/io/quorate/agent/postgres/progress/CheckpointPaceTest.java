@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -35,14 +36,28 @@ class CheckpointPaceTest {
             queued = Math.max(0, queued + due - written - rate * INTERVAL);
             double flush = queued / rate;
             now += INTERVAL + flush;
-            written = Math.max(due, scheduled(dirty, now, target));
+            // The checkpointer is paused once a flush has waited for longer than the limit.
+            written = Math.max(due, scheduled(dirty, now - Math.max(0, flush - 0.1), target));
             queued = written - due;
             longestFlush = Math.max(longestFlush, flush);
-            target = pace.next(Duration.ofNanos((long) (flush * 1e9)));
+            target =
+                    pace.next(Duration.ofNanos((long) (flush * 1e9)), Duration.ofNanos((long) ((now - elapsed) * 1e9)));
         }
 
         assertThat(longestFlush).isLessThan(1);
-        assertThat(now - elapsed).isLessThan(5 + 1.5 * dirty / rate);
+        assertThat(now - elapsed).isLessThan(8 + 2 * dirty / rate);
+    }
+
+    @Test
+    void a_latency_that_the_clients_cause_does_not_hold_the_checkpoint_at_the_configured_pace() {
+        CheckpointPace pace = new CheckpointPace(CONFIGURED_TARGET, 1L << 30, Duration.ofMillis(100));
+        double target = CONFIGURED_TARGET;
+
+        for (int step = 1; step <= 100; step++) {
+            target = pace.next(Duration.ofMillis(300), Duration.ofMillis(400L * step));
+        }
+
+        assertThat(target).isLessThan(CONFIGURED_TARGET / 100);
     }
 
     private static double scheduled(double dirty, double elapsed, double target) {

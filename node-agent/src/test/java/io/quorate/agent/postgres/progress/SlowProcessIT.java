@@ -2,20 +2,30 @@ package io.quorate.agent.postgres.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SyncSet;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Slows down one process of a real server with signals, so that an operation takes longer than its time limit. */
+@Timeout(120)
 class SlowProcessIT {
     private static final Duration STALL = Duration.ofSeconds(3);
 
@@ -82,6 +92,10 @@ class SlowProcessIT {
         assertThat(a.query("SELECT (redo_lsn >= '" + written + "')::text FROM pg_control_checkpoint()"))
                 .containsExactly("true");
         assertThat(a.log()).contains("checkpoint starting: force wait");
+        // Only a reload restores the checkpointer's own value, which no query shows.
+        servers.await(
+                () -> a.log().lastIndexOf("received SIGHUP") > a.log().indexOf("checkpoint starting: force wait"),
+                a::log);
         assertThat(a.query("SELECT DISTINCT name FROM pg_file_settings WHERE name LIKE 'checkpoint%'"))
                 .isEmpty();
         assertThat(a.query("SHOW checkpoint_completion_target")).containsExactly(configured);
@@ -113,19 +127,63 @@ class SlowProcessIT {
     @Test
     void a_stopped_checkpointer_fails_the_checkpoint_and_the_shutdown() throws Exception {
         fill("");
-        String checkpointer = a.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
-                .get(0);
-        assertThat(new ProcessBuilder("bash", "-c", "kill -STOP " + checkpointer)
-                        .start()
-                        .waitFor())
-                .isZero();
+        stopCheckpointer();
 
         assertThat(a.failed(a.server().checkpoint(Duration.ofSeconds(2)))).contains("made no progress for 2 s");
         assertThat(a.failed(a.server().checkpoint(Duration.ofHours(1), () -> false)))
                 .contains("cancelled");
-        assertThat(a.failed(a.server().shutDown(Duration.ofSeconds(1)))).contains("does not stop");
+        var unused = sampler.scheduleWithFixedDelay(this::holdConnectionBriefly, 0, 10, TimeUnit.MILLISECONDS);
+        assertThat(a.failed(a.server().shutDown(Duration.ofSeconds(2)))).contains("does not stop");
         assertThat(a.failed(a.server().shutDown(Duration.ofHours(1), () -> false)))
                 .contains("does not stop");
+    }
+
+    @Test
+    void a_checkpoint_is_abandoned_when_commits_wait_for_a_standby() throws Exception {
+        a.done(a.server()
+                .applySync(a.epoch(), new SyncSet(Set.of(new NodeId("node-b")), 1), TestServers.OPERATION_LIMIT));
+        stopCheckpointer();
+        var unused = sampler.submit(() -> a.execute("SET synchronous_commit = on; CREATE TABLE waiting (id int)"));
+
+        assertThat(a.failed(a.server().checkpoint(TestServers.OPERATION_LIMIT)))
+                .contains(PostgresServer.COMMITS_BLOCKED);
+    }
+
+    @Test
+    void a_checkpoint_is_abandoned_when_the_postmaster_is_stopped() throws Exception {
+        stopCheckpointer();
+        long postmaster = a.processes().postmaster().orElseThrow();
+        var unused = sampler.submit(() -> {
+            servers.await(
+                    () -> !a.query("SELECT query FROM pg_stat_activity WHERE query = 'CHECKPOINT' AND state = 'active'")
+                            .isEmpty(),
+                    a::log);
+            stop(Long.toString(postmaster));
+            return true;
+        });
+
+        assertThat(a.failed(a.server().checkpoint(TestServers.OPERATION_LIMIT))).contains("the postmaster is stopped");
+    }
+
+    private void stopCheckpointer() throws IOException, InterruptedException {
+        stop(a.query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+                .get(0));
+    }
+
+    private static void stop(String pid) throws IOException, InterruptedException {
+        assertThat(new ProcessBuilder("bash", "-c", "kill -STOP " + pid).start().waitFor())
+                .isZero();
+    }
+
+    /** Behaves like a client that keeps reconnecting: the postmaster forks a child for it, also during a shutdown. */
+    private void holdConnectionBriefly() {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(
+                    InetAddress.getLoopbackAddress(), a.settings().port()));
+            LockSupport.parkNanos(Duration.ofMillis(250).toNanos());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Dirties about 80 MB of shared buffers. CREATE TABLE AS would use a small ring of buffers instead. */
