@@ -18,8 +18,8 @@ public record UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict,
         /** The WAL is a part of the primary's, which has all that follows it. */
         FITS,
         /**
-         * All its complete records are part of the primary's WAL, but it ends in an incomplete record that reaches beyond the primary's end. The
-         * standby would wait for the rest of that record.
+         * All its complete records are part of the primary's WAL, but it ends in an incomplete record that reaches beyond the primary's end or
+         * into the next segment. The standby would wait for the rest of that record, or skip the beginning of the new timeline.
          */
         INCOMPLETE_RECORD,
         /** It goes on after the place where the primary's line left it. */

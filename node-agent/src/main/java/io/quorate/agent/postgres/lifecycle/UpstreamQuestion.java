@@ -38,6 +38,7 @@ public final class UpstreamQuestion {
     private final Upstream upstream;
     private final Deadline deadline;
     private Optional<WalPosition> incompleteRecord = Optional.empty();
+    private boolean crossesSegments;
 
     public UpstreamQuestion(ServerContext on, Upstream upstream, Deadline deadline) {
         this.on = on;
@@ -71,6 +72,33 @@ public final class UpstreamQuestion {
         return ask().verdict() == Verdict.INCOMPLETE_RECORD ? incompleteRecord : Optional.empty();
     }
 
+    /** Returns whether the last answer found a {@link CrossingRecord}, which no amount of WAL from the upstream gets the standby past. */
+    public boolean crossesSegments() {
+        return crossesSegments;
+    }
+
+    /** Reads the history of the upstream's timeline. */
+    TimelineHistory history() throws SQLException, OperationFailed {
+        try (ServerSession session = open()) {
+            String system = session.text("IDENTIFY_SYSTEM");
+            if (!isOwnSystem(system)) {
+                throw new OperationFailed(foreignSystem(system));
+            }
+            return history(session, StandbyPosition.of(session).timeline());
+        }
+    }
+
+    private boolean isOwnSystem(String system) {
+        return DataDirectoryLook.systemIdentifier(on.files())
+                .map(Long::toUnsignedString)
+                .equals(Optional.of(system));
+    }
+
+    private String foreignSystem(String system) {
+        return upstream.host() + ":" + upstream.port() + " is no server of this cluster: its system identifier is "
+                + system;
+    }
+
     /** Explains why a standby that is still replaying, or has paused, does not stream. */
     private Optional<UpstreamAnswer> whileBusy(SessionLook look, WalPosition end) {
         if (look.isReplayPaused()) {
@@ -95,14 +123,8 @@ public final class UpstreamQuestion {
         WalPosition theirEnd;
         try (ServerSession session = open()) {
             String system = session.text("IDENTIFY_SYSTEM");
-            if (!DataDirectoryLook.systemIdentifier(on.files())
-                    .map(Long::toUnsignedString)
-                    .equals(Optional.of(system))) {
-                return answer(
-                        end,
-                        Verdict.NOT_KNOWN,
-                        upstream.host() + ":" + upstream.port()
-                                + " is no server of this cluster: its system identifier is " + system);
+            if (!isOwnSystem(system)) {
+                return answer(end, Verdict.NOT_KNOWN, foreignSystem(system));
             }
             theirEnd = StandbyPosition.of(session);
             theirs = history(session, theirEnd.timeline());
@@ -111,7 +133,8 @@ public final class UpstreamQuestion {
         if (divergence.isPresent() && isOneIncompleteRecord(divergence.get(), look, theirs, segmentBytes)) {
             WalPosition fork = divergence.get().fork();
             incompleteRecord = Optional.of(fork);
-            return end.lsn().isAfter(theirEnd.lsn())
+            crossesSegments = new WalFiles(on.files().wal(), segmentBytes).isIncompleteAcrossSegments(fork, end);
+            return crossesSegments || end.lsn().isAfter(theirEnd.lsn())
                     ? answer(end, Verdict.INCOMPLETE_RECORD, "its WAL ends in an incomplete record at " + fork.lsn())
                     : askForWal(end, fork.lsn(), theirs, theirEnd, segmentBytes);
         }

@@ -19,6 +19,7 @@ import java.util.Optional;
 /** Points a running standby at an upstream. How it is cut off one: {@link ReceiverCut}. */
 public final class UpstreamSwitch {
     private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
+    private static final Duration AFTER_RESTART = Duration.ofSeconds(10);
 
     private final ServerContext on;
 
@@ -26,17 +27,24 @@ public final class UpstreamSwitch {
         this.on = on;
     }
 
-    /** Returns when the server has read its new upstream, not when it streams. */
+    /** Returns when the server has read its new upstream, not when it streams. Restarts a standby that has a {@link CrossingRecord}. */
     public void follow(Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         try {
-            followSeen(upstream, deadline);
+            CrossingRecord record = followUnlessBlocked(upstream, deadline);
+            if (record.exists()) {
+                record.discard();
+                if (followUnlessBlocked(upstream, Deadline.in(AFTER_RESTART)).exists()) {
+                    throw new OperationFailed("could not discard the incomplete record at the end of the WAL");
+                }
+            }
         } catch (RefusedByServer refusal) {
             new UnseenFollow(on).run(upstream, deadline);
         }
     }
 
-    private void followSeen(Upstream upstream, Deadline deadline)
+    /** Leaves the upstream unchanged if the returned record exists. */
+    private CrossingRecord followUnlessBlocked(Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         try (ServerSession session = on.sessions().openQuickly(deadline)) {
             SessionLook look = requireStandby(session);
@@ -46,7 +54,12 @@ public final class UpstreamSwitch {
                 on.live().promise().replaceGarbled(upstream.epoch());
             }
             on.live().promise().requireAllowed(upstream);
-            on.history().removeOrphans(position(deadline).timeline());
+            WalPosition end = position(deadline);
+            CrossingRecord record = CrossingRecord.find(on, session, upstream, end, deadline);
+            if (record.exists()) {
+                return record;
+            }
+            on.history().removeOrphans(end.timeline());
             ManagedFiles managed = new ManagedFiles(on);
             managed.writePassFile();
             managed.cleanAutoConfig(on.files().data());
@@ -64,6 +77,7 @@ public final class UpstreamSwitch {
                 StandbySlots.dropIdle(session);
             }
             admission.requireReadable(session, deadline);
+            return record;
         }
     }
 

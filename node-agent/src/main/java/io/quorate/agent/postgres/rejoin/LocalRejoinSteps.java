@@ -15,7 +15,6 @@ import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -28,7 +27,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
     private static final Duration QUESTION = Duration.ofSeconds(3);
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** A primary with any load writes past the incomplete record in this time, which saves the restart. */
+    /** A primary with any load writes past an incomplete record in this time. That saves the restart if the record is within one segment. */
     private static final Duration BEFORE_RESTART = Duration.ofMillis(1500);
 
     private final ServerContext on;
@@ -74,10 +73,12 @@ public final class LocalRejoinSteps implements RejoinSteps {
     public ActionResult<Void> discardIncompleteRecord(Upstream upstream, Duration stallLimit) {
         return Attempts.settle("discard an incomplete WAL record", stallLimit, limit -> {
             Deadline grace = Deadline.in(BEFORE_RESTART);
-            Optional<WalPosition> record = blockingRecord(upstream);
-            while (record.isPresent() && !grace.hasPassed()) {
+            UpstreamQuestion question = question(upstream);
+            Optional<WalPosition> record = question.blockingRecord();
+            while (record.isPresent() && !question.crossesSegments() && !grace.hasPassed()) {
                 Thread.sleep(POLL.toMillis());
-                record = blockingRecord(upstream);
+                question = question(upstream);
+                record = question.blockingRecord();
             }
             if (record.isPresent()) {
                 takeover.run(limit);
@@ -96,7 +97,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
         });
     }
 
-    private Optional<WalPosition> blockingRecord(Upstream upstream) throws IOException, SQLException, OperationFailed {
-        return new UpstreamQuestion(on, upstream, Deadline.in(QUESTION)).blockingRecord();
+    private UpstreamQuestion question(Upstream upstream) {
+        return new UpstreamQuestion(on, upstream, Deadline.in(QUESTION));
     }
 }

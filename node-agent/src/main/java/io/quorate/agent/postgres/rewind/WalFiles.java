@@ -38,9 +38,7 @@ public final class WalFiles {
      * the record's length, so it does not depend on how far replay has come. It is false if the length cannot be determined.
      */
     public boolean isIncomplete(WalPosition start, Lsn received) throws IOException {
-        Path file = fileOf(start);
-        long pageBytes =
-                Files.exists(file) ? read(file, PAGE_SIZE_OFFSET, Integer.BYTES).getInt(0) : 0;
+        long pageBytes = pageBytes(fileOf(start));
         if (pageBytes < SMALLEST_PAGE) {
             return false;
         }
@@ -48,17 +46,72 @@ public final class WalFiles {
         if (position + Integer.BYTES > received.value()) {
             return true;
         }
-        long remaining = read(file, position % segmentBytes, Integer.BYTES).getInt(0);
-        if (remaining < RECORD_HEADER) {
+        return endOfRecord(start, pageBytes) > received.value();
+    }
+
+    /**
+     * Returns whether recovery would read the record at the given position up to the end of its segment, and then lack the rest of it. Recovery
+     * reads whole pages from {@code pg_wal}, so a part of the segment's last page is enough.
+     *
+     * @param reported the standby's position, which includes received WAL only until the standby is restarted
+     */
+    public boolean isIncompleteAcrossSegments(WalPosition start, WalPosition reported) throws IOException {
+        Path file = fileOf(start);
+        if (!isFilled(String.valueOf(file.getFileName()))) {
             return false;
         }
-        while (remaining > 0 && position <= received.value()) {
+        long pageBytes = pageBytes(file);
+        long end = endOfRecord(start, pageBytes);
+        if (end <= (start.lsn().value() / segmentBytes + 1) * segmentBytes) {
+            return false;
+        }
+        boolean isReceivedInPart = reported.timeline().equals(start.timeline())
+                && reported.lsn().isAfter(start.lsn())
+                && reported.lsn().value() < end;
+        long lastPage = (end - 1) / pageBytes * pageBytes;
+        return isReceivedInPart || !hasPage(fileOf(new WalPosition(start.timeline(), new Lsn(lastPage))), lastPage);
+    }
+
+    /** Returns whether the segment of this position or a later one, on this timeline or a later one, has been written up to its last page. */
+    public boolean hasFilledSegmentFrom(WalPosition position) throws IOException {
+        for (String name : new WalSegments(wal).names()) {
+            long end = WalSegments.start(name, segmentBytes).value() + segmentBytes;
+            if (end > position.lsn().value()
+                    && !position.timeline().isAfter(WalSegments.timeline(name))
+                    && isFilled(name)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static long pageBytes(Path file) throws IOException {
+        return Files.exists(file) ? read(file, PAGE_SIZE_OFFSET, Integer.BYTES).getInt(0) : 0;
+    }
+
+    private boolean hasPage(Path file, long address) throws IOException {
+        return Files.exists(file)
+                && Files.size(file) == segmentBytes
+                && read(file, address % segmentBytes + PAGE_ADDRESS_OFFSET, Long.BYTES)
+                                .getLong(0)
+                        == address;
+    }
+
+    /** Returns where the record ends according to its length, or its start if there is no valid length. */
+    private long endOfRecord(WalPosition start, long pageBytes) throws IOException {
+        long position = skipHeader(start.lsn().value(), pageBytes);
+        long remaining =
+                read(fileOf(start), position % segmentBytes, Integer.BYTES).getInt(0);
+        if (remaining < RECORD_HEADER) {
+            return start.lsn().value();
+        }
+        while (remaining > 0) {
             position = skipHeader(position, pageBytes);
             long onPage = Math.min(remaining, pageBytes - position % pageBytes);
             position += onPage;
             remaining -= onPage;
         }
-        return position > received.value();
+        return position;
     }
 
     private long skipHeader(long position, long pageBytes) {
@@ -74,13 +127,11 @@ public final class WalFiles {
         if (Files.notExists(file) || Files.size(file) != segmentBytes) {
             return false;
         }
-        long pageBytes = read(file, PAGE_SIZE_OFFSET, Integer.BYTES).getInt(0);
+        long pageBytes = pageBytes(file);
         if (pageBytes < SMALLEST_PAGE || pageBytes > segmentBytes) {
             return false;
         }
-        long lastPage = segmentBytes - pageBytes;
-        return read(file, lastPage + PAGE_ADDRESS_OFFSET, Long.BYTES).getLong(0)
-                == WalSegments.start(name, segmentBytes).value() + lastPage;
+        return hasPage(file, WalSegments.start(name, segmentBytes).value() + segmentBytes - pageBytes);
     }
 
     /**

@@ -3,10 +3,12 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class IncompleteRecordIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ROWS = "SELECT id::text FROM kept ORDER BY 1";
+    private static final String CURRENT_SEGMENT = "SELECT pg_walfile_name(pg_current_wal_insert_lsn())";
+    private static final int TIMELINE_DIGITS = 8;
     private static final int WITHIN_THE_SEGMENT = 400 << 10;
     private static final int INTO_THE_NEXT_SEGMENT = 17 << 20;
 
@@ -49,12 +53,11 @@ class IncompleteRecordIT {
         servers.close();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {WITHIN_THE_SEGMENT, INTO_THE_NEXT_SEGMENT})
-    void a_standby_with_an_incomplete_record_follows_without_a_restart(int received) throws IOException {
-        failOverInARecord(received);
+    @Test
+    void a_standby_with_an_incomplete_record_within_a_segment_follows_without_a_restart() throws IOException {
+        failOverInARecord(WITHIN_THE_SEGMENT);
         Optional<Long> postmaster = standby.processes().postmaster();
-        writeRecord(successor, received);
+        writeRecord(successor, WITHIN_THE_SEGMENT);
 
         assertThat(verdict()).isIn(Verdict.READY, Verdict.FITS);
         standby.done(standby.server().follow(successor.asUpstream(), LIMIT));
@@ -62,6 +65,45 @@ class IncompleteRecordIT {
         successor.execute("INSERT INTO kept VALUES (2)");
         awaitRows(standby, "1", "2");
         assertThat(standby.processes().postmaster()).isEqualTo(postmaster);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_standby_whose_record_crosses_a_segment_boundary_holds_what_it_acknowledges(boolean isRestarted)
+            throws IOException {
+        failOverInARecord(INTO_THE_NEXT_SEGMENT);
+        String forkSegment = successor.query(CURRENT_SEGMENT).get(0);
+        if (isRestarted) {
+            standby.done(standby.server().stopFast(LIMIT));
+            removeOldTimelineAfter(forkSegment);
+            standby.done(standby.server().startFenced(LIMIT));
+        }
+        successor.execute("INSERT INTO kept VALUES (2)");
+        writeRecord(successor, INTO_THE_NEXT_SEGMENT);
+        String end = successor.query("SELECT pg_current_wal_flush_lsn()::text").get(0);
+        if (!isRestarted) {
+            assertThat(verdict()).isEqualTo(Verdict.INCOMPLETE_RECORD);
+        }
+        Optional<Long> postmaster = standby.processes().postmaster();
+
+        standby.done(standby.server().follow(successor.asUpstream(), LIMIT));
+
+        assertThat(standby.processes().postmaster()).isPresent().isNotEqualTo(postmaster);
+        String acknowledged = "SELECT pid::text FROM pg_stat_replication WHERE flush_lsn >= '" + end + "'";
+        servers.await(() -> !successor.query(acknowledged).isEmpty(), () -> "the standby acknowledges " + end);
+        assertThat(standby.dataFile("pg_wal/" + forkSegment)).exists();
+        awaitRows(standby, "1", "2");
+        assertThat(standby.log()).doesNotContain("PANIC");
+    }
+
+    /** Makes the standby's WAL end exactly at the segment boundary, where a primary flushes in the middle of a record. */
+    private void removeOldTimelineAfter(String forkSegment) throws IOException {
+        WalSegments segments = new WalSegments(standby.dataFile("pg_wal"));
+        for (String name : segments.names()) {
+            if (name.substring(TIMELINE_DIGITS).compareTo(forkSegment.substring(TIMELINE_DIGITS)) > 0) {
+                Files.delete(standby.dataFile("pg_wal/" + name));
+            }
+        }
     }
 
     @Test

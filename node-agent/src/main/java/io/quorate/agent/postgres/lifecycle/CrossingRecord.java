@@ -1,0 +1,93 @@
+package io.quorate.agent.postgres.lifecycle;
+
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.access.UpstreamRefusal;
+import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.rewind.WalFiles;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes an incomplete WAL record that begins at a fork of the upstream's history and continues in the next segment.
+ *
+ * <p>PostgreSQL requests the rest of such a record from the new timeline, and so never fetches the segment in which that timeline begins. Its WAL
+ * receiver then acknowledges commits that the standby does not hold. The WAL files decide, because a standby that was restarted does not report the
+ * record as received.
+ */
+final class CrossingRecord {
+    private static final Logger LOG = LoggerFactory.getLogger(CrossingRecord.class);
+    private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration STOP_STALL = Duration.ofSeconds(30);
+
+    private final ServerContext on;
+    private final WalFiles wal;
+    private final List<WalPosition> records = new ArrayList<>();
+
+    private CrossingRecord(ServerContext on, WalFiles wal) {
+        this.on = on;
+        this.wal = wal;
+    }
+
+    /**
+     * Examines a running standby. The upstream is contacted only if unreplayed WAL may reach the end of a segment.
+     *
+     * @param end the position that the standby reports
+     * @throws OperationFailed if the upstream's history is needed and cannot be read
+     */
+    static CrossingRecord find(
+            ServerContext on, ServerSession own, Upstream upstream, WalPosition end, Deadline deadline)
+            throws IOException, SQLException, OperationFailed {
+        Lsn replayed = Lsn.parse(own.text("SELECT COALESCE(pg_last_wal_replay_lsn(), '0/0')::text"));
+        CrossingRecord found = new CrossingRecord(on, new WalFiles(on.files().wal(), WalSegments.bytes(own)));
+        if (!found.wal.hasFilledSegmentFrom(new WalPosition(end.timeline(), replayed))) {
+            return found;
+        }
+        for (TimelineHistory.Fork fork : historyOf(on, upstream, deadline).forks()) {
+            WalPosition start = new WalPosition(fork.timeline(), fork.lsn());
+            boolean isAhead = !end.timeline().isAfter(fork.timeline()) && !replayed.isAfter(fork.lsn());
+            if (isAhead && found.wal.isIncompleteAcrossSegments(start, end)) {
+                found.records.add(start);
+            }
+        }
+        return found;
+    }
+
+    private static TimelineHistory historyOf(ServerContext on, Upstream upstream, Deadline deadline)
+            throws OperationFailed {
+        try {
+            return new UpstreamQuestion(on, upstream, deadline.atMost(QUESTION)).history();
+        } catch (SQLException refusal) {
+            throw new OperationFailed("could not read the timeline history of " + upstream.node() + ": "
+                    + UpstreamRefusal.words(upstream, refusal));
+        }
+    }
+
+    boolean exists() {
+        return !records.isEmpty();
+    }
+
+    /** Stops the standby, removes the record, and starts the standby again without an upstream. */
+    void discard() throws IOException, OperationFailed, InterruptedException {
+        new ServerStop(on).run(Deadline.in(STOP_STALL));
+        for (WalPosition record : records) {
+            wal.discardFrom(record);
+            LOG.atInfo()
+                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("lsn", record.lsn())
+                    .log("stopped the standby and discarded an incomplete WAL record that crosses a segment boundary");
+        }
+        WalPosition unused = new ServerStart(on).run(Deadline.in(FreshStandby.REPLAY));
+    }
+}
