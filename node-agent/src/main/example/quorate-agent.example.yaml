@@ -192,7 +192,7 @@ primary_crash:
   # Unit: auto, restart or failover. Default: auto.
   action: auto
   # Fail over after all if PostgreSQL is still starting, or still crashes within 10 s of each start, this long after the first
-  # restart in place. Set it above the time that crash recovery takes.
+  # restart in place. A crash recovery that is advancing is not interrupted.
   # Unit: duration (ms, s, min, h). Default: 1min.
   restart_timeout: 1min
   # With action auto, a crash this soon after a failover leads to a restart in place. 0s disables this condition.

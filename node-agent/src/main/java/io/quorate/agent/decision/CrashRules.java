@@ -68,7 +68,8 @@ public final class CrashRules {
     /** Returns the crash history of the view, updated with the decision that was made for that view. */
     public static CrashHistory record(NodeView view, NodeFacts facts, NodeAction action) {
         CrashHistory before = view.memory().crashes().in(view.state().lastEpoch());
-        CrashHistory history = facts.isPrimary() ? before.runningAsPrimary() : before;
+        CrashHistory history =
+                facts.isPrimary() ? before.runningAsPrimary(view.server().admitsClients()) : before;
         // Backends that outlive their postmaster are killed, too, but the postmaster has crashed before that.
         boolean isKill =
                 action == NodeAction.END_AT_ONCE && view.memory().orphaned().isEmpty();
@@ -114,13 +115,13 @@ public final class CrashRules {
         return mayRestart ? Optional.of(history.policy().action()) : Optional.empty();
     }
 
-    /** Returns false while no standby can take over, because a slow restart is then the fastest way to a primary. */
+    /** Returns false while crash recovery advances, and while no standby can take over. */
     static boolean isRestartOverdue(NodeView view) {
         CrashHistory history = view.memory().crashes();
         boolean hasCrashedAgain = view.server().process() == ServerProcess.DOWN
                 && view.memory().operation().isEmpty();
         return history.isRestartOverdue()
-                && (history.isRestarting() || hasCrashedAgain)
+                && ((history.isRestarting() && !history.isRecoveryAdvancing()) || hasCrashedAgain)
                 && FactReadings.successor(view).isPresent();
     }
 }

@@ -343,6 +343,7 @@ public final class AgentLoop implements AutoCloseable {
             server = counts ? Optional.of(seen) : server;
             seenAt = ended;
             memory.trackSilence(seen);
+            memory.sawRecovery(parts.server().isRecoveryAdvancing());
             return;
         }
         accept(seen);

@@ -168,6 +168,9 @@ final class LoopMemory {
 
     /** A start counts as hung only by the time since its recovery last made progress. */
     void sawRecovery(boolean isAdvancing) {
+        if (isAdvancing) {
+            crashes = crashes.at(uptime.elapsed()).recovering();
+        }
         if (isAdvancing && starting.isRunning()) {
             starting.restart();
         }

@@ -13,8 +13,8 @@ import java.util.Optional;
  *
  * @param now the time for which the questions of this record are answered
  * @param failoverAt when this node was promoted by a failover; empty if it became primary in another way
- * @param firstRestartAt when the first of the current series of restarts began; empty once the server has run for {@link #STABLE_UPTIME}
- * @param primarySince when the server was first seen as a primary after its last restart in place
+ * @param restarts the current series of restarts; empty once the server has run stably
+ * @param servingSince when the server first accepted client connections after its last restart in place
  * @param isRestarting a restart in place has been chosen over a failover, and the server has not been promoted yet
  * @param wasKilled the server was killed by the agent or lost its lease since its last promotion, so its exit is not a crash
  */
@@ -23,13 +23,28 @@ public record CrashHistory(
         Epoch epoch,
         Duration now,
         Optional<Duration> failoverAt,
-        Optional<Duration> firstRestartAt,
-        Optional<Duration> primarySince,
+        Optional<Restarts> restarts,
+        Optional<Duration> servingSince,
         boolean isRestarting,
         boolean wasKilled) {
 
-    /** A restart has succeeded when the server has run for this long. Otherwise a server that crashes after every start would never be replaced. */
+    /**
+     * A restart has succeeded when the server has served clients for this long, and for as long as the restart took. Otherwise a server
+     * that crashes after every start would never be replaced.
+     */
     public static final Duration STABLE_UPTIME = Duration.ofSeconds(10);
+
+    /** The promotion that follows crash recovery gets this long before the restart counts as stalled. */
+    private static final Duration AFTER_RECOVERY = Duration.ofSeconds(10);
+
+    /**
+     * A series of restarts in place.
+     *
+     * @param firstAt when the first restart began
+     * @param lastAt when the latest restart began
+     * @param advancedAt when its crash recovery last made progress
+     */
+    public record Restarts(Duration firstAt, Duration lastAt, Optional<Duration> advancedAt) {}
 
     /** Returns the history of an agent that has just started. */
     public static CrashHistory empty(CrashPolicy policy) {
@@ -42,7 +57,7 @@ public record CrashHistory(
 
     /** Returns the same events as seen at a later time. */
     public CrashHistory at(Duration time) {
-        return new CrashHistory(policy, epoch, time, failoverAt, firstRestartAt, primarySince, isRestarting, wasKilled);
+        return new CrashHistory(policy, epoch, time, failoverAt, restarts, servingSince, isRestarting, wasKilled);
     }
 
     /** Forgets the events of earlier epochs. */
@@ -62,25 +77,41 @@ public record CrashHistory(
                         .filter(previous -> !previous.successor().equals(Optional.of(lease.holder())))
                         .isPresent();
         Optional<Duration> failover = isFailover ? Optional.of(now) : failoverAt;
-        return new CrashHistory(policy, epoch, now, failover, firstRestartAt, primarySince, isRestarting, false);
+        return new CrashHistory(policy, epoch, now, failover, restarts, servingSince, isRestarting, false);
     }
 
     /** Records that the server runs as a primary now. */
-    public CrashHistory runningAsPrimary() {
-        Duration since = primarySince.orElse(now);
-        Optional<Duration> first = hasPassed(since, STABLE_UPTIME) ? Optional.empty() : firstRestartAt;
-        return new CrashHistory(policy, epoch, now, failoverAt, first, Optional.of(since), false, wasKilled);
+    public CrashHistory runningAsPrimary(boolean acceptsClients) {
+        Optional<Duration> since = acceptsClients ? servingSince.or(() -> Optional.of(now)) : servingSince;
+        Optional<Restarts> unsettled = restarts.filter(series -> since.filter(
+                        time -> hasPassed(time, STABLE_UPTIME) && hasPassed(time, time.minus(series.lastAt())))
+                .isEmpty());
+        return new CrashHistory(policy, epoch, now, failoverAt, unsettled, since, false, wasKilled);
     }
 
     /** Records that a restart in place was chosen although a standby could have taken over. */
     public CrashHistory restarting() {
-        Optional<Duration> first = firstRestartAt.or(() -> Optional.of(now));
-        return new CrashHistory(policy, epoch, now, failoverAt, first, Optional.empty(), true, wasKilled);
+        Restarts series = new Restarts(restarts.map(Restarts::firstAt).orElse(now), now, Optional.empty());
+        return new CrashHistory(policy, epoch, now, failoverAt, Optional.of(series), Optional.empty(), true, wasKilled);
+    }
+
+    /** Records that crash recovery makes progress now. */
+    public CrashHistory recovering() {
+        Optional<Restarts> advanced =
+                restarts.map(series -> new Restarts(series.firstAt(), series.lastAt(), Optional.of(now)));
+        return new CrashHistory(policy, epoch, now, failoverAt, advanced, servingSince, isRestarting, wasKilled);
+    }
+
+    /** Returns whether the crash recovery of the latest restart has made progress recently. */
+    public boolean isRecoveryAdvancing() {
+        return restarts.flatMap(Restarts::advancedAt)
+                .filter(time -> !hasPassed(time, AFTER_RECOVERY))
+                .isPresent();
     }
 
     /** Records that the agent or a guard kills the server. */
     public CrashHistory killed() {
-        return new CrashHistory(policy, epoch, now, failoverAt, firstRestartAt, primarySince, isRestarting, true);
+        return new CrashHistory(policy, epoch, now, failoverAt, restarts, servingSince, isRestarting, true);
     }
 
     /** Returns whether the failover to this node was less than {@code primary_crash.min_failover_interval} ago. */
@@ -92,7 +123,7 @@ public record CrashHistory(
 
     /** Returns whether restarts in place have not produced a stable primary within {@code primary_crash.restart_timeout}. */
     public boolean isRestartOverdue() {
-        return firstRestartAt
+        return restarts.map(Restarts::firstAt)
                 .filter(time -> hasPassed(time, policy.restartTimeout()))
                 .isPresent();
     }

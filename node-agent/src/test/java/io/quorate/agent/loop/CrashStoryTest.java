@@ -106,6 +106,40 @@ class CrashStoryTest {
     }
 
     @Test
+    void a_recovery_that_advances_continues_after_the_timeout_until_it_stalls() {
+        try (LoopCluster cluster = withOneStandby(Action.AUTO)) {
+            Gate start = cluster.crash(cluster.a());
+            cluster.passUntil(SOON, "node-a starts its server", start::isHolding);
+            cluster.a().server().report("recovery in progress for 1 s");
+
+            cluster.pass(TIMEOUT.plus(LoopCluster.LEASE));
+            assertThat(cluster.a().clock().isSafe()).as(cluster.toString()).isTrue();
+            assertThat(notes(cluster.a(), "N73")).isEmpty();
+
+            cluster.a().server().report();
+            cluster.passUntil(
+                    Duration.ofSeconds(10).plus(LoopCluster.LEASE).plus(SOON),
+                    "node-b serves",
+                    () -> cluster.b().server().serves());
+            start.open();
+        }
+    }
+
+    @Test
+    void a_restart_counts_as_stable_only_after_clients_were_served_for_as_long_as_it_took() {
+        CrashHistory restarted = CrashHistory.empty(CrashPolicy.DEFAULT).restarting();
+        CrashHistory closed = restarted.at(Duration.ofSeconds(45)).runningAsPrimary(false);
+        CrashHistory serving = restarted.at(Duration.ofSeconds(45)).runningAsPrimary(true);
+
+        assertThat(closed.at(Duration.ofSeconds(200)).runningAsPrimary(false).isRestartOverdue())
+                .isTrue();
+        assertThat(serving.at(Duration.ofSeconds(89)).runningAsPrimary(true).isRestartOverdue())
+                .isTrue();
+        assertThat(serving.at(Duration.ofSeconds(90)).runningAsPrimary(true).isRestartOverdue())
+                .isFalse();
+    }
+
+    @Test
     void a_slow_restart_continues_after_the_timeout_while_no_standby_can_take_over() {
         try (LoopCluster cluster = withOneStandby(Action.AUTO)) {
             Gate start = cluster.crash(cluster.a());

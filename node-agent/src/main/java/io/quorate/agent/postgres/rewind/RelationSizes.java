@@ -114,7 +114,7 @@ final class RelationSizes {
         if (!parts.matches()) {
             throw new IOException("invalid relation file name \"" + name + "\" in the list of file sizes");
         }
-        return Long.parseLong(parts.group(1)) << Integer.SIZE
+        return (Long.parseLong(parts.group(1)) << Integer.SIZE)
                 | (parts.group(2) == null ? 0 : Long.parseLong(parts.group(2)));
     }
 
