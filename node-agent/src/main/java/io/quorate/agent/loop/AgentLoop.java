@@ -335,6 +335,7 @@ public final class AgentLoop implements AutoCloseable {
             watch.look();
             return;
         }
+        memory.sawRecovery(parts.server().isRecoveryAdvancing());
         if (memory.view().operation().isPresent() && server.isPresent()) {
             // What is seen in the middle of an operation says nothing about its end, but a death or a hang counts.
             boolean counts = memory.view().onlyTends()
@@ -343,7 +344,6 @@ public final class AgentLoop implements AutoCloseable {
             server = counts ? Optional.of(seen) : server;
             seenAt = ended;
             memory.trackSilence(seen);
-            memory.sawRecovery(parts.server().isRecoveryAdvancing());
             return;
         }
         accept(seen);
@@ -354,7 +354,6 @@ public final class AgentLoop implements AutoCloseable {
         seenAt = ended();
         ClusterState state = parts.log().applied().state();
         memory.sawServer(seen, own.isPrimaryUp(state));
-        memory.sawRecovery(parts.server().isRecoveryAdvancing());
         memory.sawInterruptedRewind(parts.server()
                 .rejoinSteps()
                 .filter(RejoinSteps::canResumeRewind)
