@@ -28,6 +28,7 @@ record Activity(State postmaster, Processes processes, boolean isWalDiskWriting,
      * @param isWriting the background processes, such as the checkpointer, write data
      * @param isAnyStopped a process was stopped by a signal or a debugger, and may hold a lock that others need
      * @param isWaitingForDisk a process is in uninterruptible sleep
+     * @param isDiskWaitAdvancing such a process has woken up since the previous sample, as a long {@code fsync()} does when its pages are written
      * @param blockedFor the longest time that a process has been in uninterruptible sleep without reading, writing or computing
      */
     record Processes(
@@ -36,7 +37,8 @@ record Activity(State postmaster, Processes processes, boolean isWalDiskWriting,
             boolean isWriting,
             boolean isAnyStopped,
             boolean isWaitingForDisk,
+            boolean isDiskWaitAdvancing,
             Duration blockedFor) {
-        static final Processes IDLE = new Processes(false, false, false, false, false, Duration.ZERO);
+        static final Processes IDLE = new Processes(false, false, false, false, false, false, Duration.ZERO);
     }
 }

@@ -95,6 +95,7 @@ final class ProcessSampler {
         long blocked = 0;
         boolean isStarved = false;
         boolean isWaitingForDisk = false;
+        boolean isDiskWaitAdvancing = false;
         for (Map.Entry<Long, Sample> entry : current.entrySet()) {
             Sample sample = entry.getValue();
             Sample before = previous.get(entry.getKey());
@@ -104,6 +105,8 @@ final class ProcessSampler {
                 written += before.written() > 0 ? Math.max(0, sample.written() - before.written()) : 0;
                 isStarved |= sample.state() == 'R' && before.state() == 'R' && !isNoticeable(used, elapsed);
                 isWaitingForDisk |= sample.state() == 'D';
+                isDiskWaitAdvancing |=
+                        before.state() == 'D' && sample.state() == 'D' && sample.wakeUps() > before.wakeUps();
                 blocked = Math.max(blocked, now - sample.blockedSince());
             }
         }
@@ -113,6 +116,7 @@ final class ProcessSampler {
                 written > 0 && written * 1e9 / elapsed >= MIN_BYTES_PER_SECOND,
                 current.values().stream().anyMatch(sample -> sample.state() == 'T' || sample.state() == 't'),
                 isWaitingForDisk,
+                isDiskWaitAdvancing,
                 Duration.ofNanos(blocked));
     }
 
@@ -143,7 +147,8 @@ final class ProcessSampler {
             String io = isBackground || state == 'D' ? file(pid, "io").orElse("") : "";
             long written = counter(io, "wchar:");
             long work = ticks + Long.parseLong(fields[MAJOR_FAULTS]) + counter(io, "rchar:") + written;
-            return new Sample(state, ticks, written, work, blockedSince(previous.get(pid), state, work, now));
+            long wakeUps = state == 'D' ? counter(file(pid, "status").orElse(""), "voluntary_ctxt_switches:") : 0;
+            return new Sample(state, ticks, written, work, wakeUps, blockedSince(previous.get(pid), state, work, now));
         });
     }
 
@@ -170,5 +175,5 @@ final class ProcessSampler {
     }
 
     /** @param work a sum of counters that changes whenever the process computes, reads, writes or swaps in a page */
-    private record Sample(char state, long ticks, long written, long work, long blockedSince) {}
+    private record Sample(char state, long ticks, long written, long work, long wakeUps, long blockedSince) {}
 }

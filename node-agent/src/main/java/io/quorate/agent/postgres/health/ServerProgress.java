@@ -20,7 +20,7 @@ public final class ServerProgress {
     /** Sampling begins only after the server is late, so a stall is observed for less time than it has lasted. */
     private static final Duration OBSERVED_DISK_STALL = Duration.ofSeconds(2);
 
-    /** The statistics of a device include the writes of other programs, so they alone excuse a blocked process only for this long. */
+    /** The statistics of a device include the writes of other programs, so they count only for this long after the server's own I/O last advanced. */
     private static final Duration DISK_QUEUE = Duration.ofSeconds(30);
 
     private final ResponseTimeouts timeouts;
@@ -28,6 +28,7 @@ public final class ServerProgress {
     private final LongSupplier nanoTime;
     private OptionalLong lastProgress = OptionalLong.empty();
     private OptionalLong lastDiskWrite = OptionalLong.empty();
+    private OptionalLong lastWakeUp = OptionalLong.empty();
     private OptionalLong lastFlushProgress = OptionalLong.empty();
 
     public ServerProgress(long postmaster, ServerFiles files, ResponseTimeouts timeouts) {
@@ -49,7 +50,7 @@ public final class ServerProgress {
      */
     public synchronized boolean excusesLateAnswer(Duration waited, boolean isWalWaiting) {
         long now = nanoTime.getAsLong();
-        Activity activity = sampler.apply(now);
+        Activity activity = sample(now);
         Processes processes = activity.processes();
         if (activity.isWalDiskWriting() || (activity.isDataDiskWriting() && !isWalWaiting)) {
             lastDiskWrite = OptionalLong.of(now);
@@ -57,7 +58,7 @@ public final class ServerProgress {
         Duration stalled = since(lastDiskWrite, now, processes.blockedFor());
         boolean isDiskHung = (exceeds(stalled, OBSERVED_DISK_STALL) && exceeds(waited, DISK_STALL))
                 || (exceeds(stalled, DISK_STALL) && isWalWaiting)
-                || (exceeds(processes.blockedFor(), DISK_QUEUE) && exceeds(waited, DISK_QUEUE));
+                || (exceeds(processes.blockedFor(), DISK_QUEUE) && exceeds(since(lastWakeUp, now, waited), DISK_QUEUE));
         if (isDiskHung || activity.postmaster() == State.NOT_FOUND || isOverdue(waited)) {
             return false;
         }
@@ -80,16 +81,24 @@ public final class ServerProgress {
      */
     public synchronized boolean excusesLateFlush(Duration waited) {
         long now = nanoTime.getAsLong();
-        Activity activity = sampler.apply(now);
+        Activity activity = sample(now);
         Processes processes = activity.processes();
         boolean isQueued = processes.isWaitingForDisk()
                 && activity.isWalDiskWriting()
-                && waited.compareTo(DISK_QUEUE.minus(DISK_STALL)) <= 0;
+                && since(lastWakeUp, now, waited).compareTo(DISK_QUEUE.minus(DISK_STALL)) <= 0;
         boolean isStarved = processes.isStarved() && processes.blockedFor().isZero();
         if ((isQueued || isStarved) && !processes.isAnyStopped()) {
             lastFlushProgress = OptionalLong.of(now);
         }
         return !isOverdue(waited) && !exceeds(since(lastFlushProgress, now, waited), DISK_STALL);
+    }
+
+    private Activity sample(long now) {
+        Activity activity = sampler.apply(now);
+        if (activity.processes().isDiskWaitAdvancing()) {
+            lastWakeUp = OptionalLong.of(now);
+        }
+        return activity;
     }
 
     private boolean isOverdue(Duration waited) {

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 class ServerProgressTest {
     private static final int OVERLOAD = 300;
     private static final ResponseTimeouts PATIENT = new ResponseTimeouts(Duration.ofSeconds(20), Duration.ofMinutes(5));
-    private static final Processes COMPUTING = new Processes(true, false, false, false, false, Duration.ZERO);
-    private static final Processes STARVED = new Processes(true, true, false, false, false, Duration.ZERO);
+    private static final Processes COMPUTING = new Processes(true, false, false, false, false, false, Duration.ZERO);
+    private static final Processes STARVED = new Processes(true, true, false, false, false, false, Duration.ZERO);
 
     private ResponseTimeouts timeouts = ResponseTimeouts.DEFAULT;
     private int second;
 
     @Test
     void a_server_that_computes_or_writes_is_slow_until_the_overload_timeout() {
-        Processes writing = new Processes(false, false, true, false, false, Duration.ZERO);
+        Processes writing = new Processes(false, false, true, false, false, false, Duration.ZERO);
 
         assertThat(answer(at -> alive(COMPUTING))).isEqualTo(OVERLOAD);
         assertThat(answer(at -> alive(writing))).isEqualTo(OVERLOAD);
@@ -57,6 +57,20 @@ class ServerProgressTest {
     }
 
     @Test
+    void a_long_fsync_that_advances_on_a_working_disk_is_slow_until_the_overload_timeout() {
+        IntFunction<Processes> syncing =
+                at -> new Processes(false, false, false, false, true, true, Duration.ofSeconds(at));
+
+        assertThat(answer(at -> new Activity(State.ALIVE, syncing.apply(at), true, true)))
+                .isEqualTo(OVERLOAD);
+        assertThat(flush(at -> new Activity(State.ALIVE, syncing.apply(at), true, true)))
+                .isEqualTo(OVERLOAD);
+        assertThat(flush(at -> alive(syncing.apply(at))))
+                .as("on a disk that completes nothing")
+                .isEqualTo(4);
+    }
+
+    @Test
     void writes_to_the_data_disk_do_not_hide_that_wal_waits_for_another_disk() {
         int seconds = secondsExcused(
                 at -> new Activity(State.ALIVE, blocked(at), false, true),
@@ -67,7 +81,7 @@ class ServerProgressTest {
 
     @Test
     void computation_beside_a_stopped_process_does_not_excuse_a_late_answer() {
-        assertThat(answer(at -> alive(new Processes(true, false, false, true, false, Duration.ZERO))))
+        assertThat(answer(at -> alive(new Processes(true, false, false, true, false, false, Duration.ZERO))))
                 .isEqualTo(1);
     }
 
@@ -81,7 +95,7 @@ class ServerProgressTest {
 
     @Test
     void a_flush_is_excused_by_a_shortage_of_processors_but_not_by_mere_computation() {
-        Processes withStopped = new Processes(true, true, false, true, false, Duration.ZERO);
+        Processes withStopped = new Processes(true, true, false, true, false, false, Duration.ZERO);
 
         assertThat(flush(at -> alive(STARVED))).isEqualTo(OVERLOAD);
         assertThat(flush(at -> alive(COMPUTING))).isEqualTo(4);
@@ -111,7 +125,7 @@ class ServerProgressTest {
     }
 
     private static Processes blocked(int seconds) {
-        return new Processes(true, true, false, false, true, Duration.ofSeconds(seconds));
+        return new Processes(true, true, false, false, true, false, Duration.ofSeconds(seconds));
     }
 
     private int answer(IntFunction<Activity> activity) {
