@@ -66,6 +66,9 @@ final class PromoteOperation {
         if (refusal.isPresent()) {
             return ActionResult.failed(refusal.get());
         }
+        if (checkAttachedStandbys() instanceof ActionResult.Failed<Void> failed) {
+            return ActionResult.failed(failed.reason());
+        }
         Optional<Timeline> reserved = reserve();
         if (reserved.isEmpty()) {
             return ActionResult.failed("no timeline number could be reserved in epoch " + epoch);
@@ -74,6 +77,19 @@ final class PromoteOperation {
         ActionResult<Promoted> result =
                 parts.server().promote(reserved.get(), epoch, set, this::isLeaseSafe, PROMOTION);
         return result instanceof ActionResult.Done<Promoted> done ? afterPromotion(done.value()) : result;
+    }
+
+    /**
+     * Checks a restart in place, during which the standbys stay pointed at this server and their acknowledgements keep counting. A failure releases
+     * the lease, and in the next epoch each standby's agent examines its WAL before it follows.
+     */
+    private ActionResult<Void> checkAttachedStandbys() {
+        boolean isRestartInPlace = view.state().history().stream()
+                .anyMatch(earlier -> earlier.epoch().equals(epoch));
+        Optional<RejoinSteps> steps = parts.server().rejoinSteps();
+        return isRestartInPlace && !standbys().isEmpty() && steps.isPresent()
+                ? steps.get().requireSafeTimelineSwitch(this::isLeaseSafe, PROMOTION)
+                : ActionResult.done();
     }
 
     /** A failure does not prevent the promotion. The slots are then created after it, and hold the WAL from the fork on. */

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /** Provides the steps that spare a node a clone or a rewind. The rules of {@link PostgresServer} apply to the operations. */
 public interface RejoinSteps {
@@ -12,6 +13,12 @@ public interface RejoinSteps {
      * checkpoint after the promotion would otherwise remove. A lagging standby and a former primary may need that WAL.
      */
     ActionResult<Void> reserveWal(Set<NodeId> standbys, Duration deadline);
+
+    /**
+     * Fails if standbys that are still pointed at this server cannot safely follow it onto a new timeline by themselves. That is the case when its
+     * WAL ends in an incomplete record that crosses a segment boundary.
+     */
+    ActionResult<Void> requireSafeTimelineSwitch(BooleanSupplier isLeaseSafe, Duration stallLimit);
 
     /** Returns whether an interrupted rewind has left what {@link #resumeRewind} needs. Does not block; any thread may call it. */
     boolean canResumeRewind();

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.UpstreamRefusal;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SessionLook;
 import io.quorate.agent.postgres.rewind.WalFiles;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
@@ -16,6 +17,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * receiver then acknowledges commits that the standby does not hold. The WAL files decide, because a standby that was restarted does not report the
  * record as received.
  */
-final class CrossingRecord {
+public final class CrossingRecord {
     private static final Logger LOG = LoggerFactory.getLogger(CrossingRecord.class);
     private static final Duration QUESTION = Duration.ofSeconds(3);
     private static final Duration STOP_STALL = Duration.ofSeconds(30);
@@ -62,6 +64,30 @@ final class CrossingRecord {
             }
         }
         return found;
+    }
+
+    /**
+     * Checks a former primary that is about to be promoted again in the same epoch. Its standbys would switch to the new timeline without their
+     * agents, and they can hold such a record only if this server does.
+     *
+     * @throws OperationFailed if the WAL ends in such a record, or if that cannot be determined
+     */
+    public static void requireNone(ServerContext on, BooleanSupplier isLeaseSafe, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        new PromotableStandby(on).make(isLeaseSafe, deadline);
+        Deadline afterReplay = deadline.restarted();
+        try (ServerSession session = on.sessions().openQuickly(afterReplay)) {
+            SessionLook look = PromotableStandby.promotable(session);
+            WalPosition end = on.sessions().endOfStandby(afterReplay);
+            WalPosition replayed =
+                    new WalPosition(end.timeline(), look.replayLsn().orElse(end.lsn()));
+            WalFiles wal = new WalFiles(on.files().wal(), WalSegments.bytes(session));
+            if (look.isReplayDelayed() ? wal.hasFilledSegmentFrom(replayed) : wal.crossesSegmentEnd(replayed)) {
+                throw new OperationFailed("not promoted in the same epoch: the WAL after " + replayed.lsn()
+                        + " may end in an incomplete record that crosses a segment boundary."
+                        + " The standbys will discard that record after a new election");
+            }
+        }
     }
 
     private static TimelineHistory historyOf(ServerContext on, Upstream upstream, Deadline deadline)

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.lifecycle.Attempts;
+import io.quorate.agent.postgres.lifecycle.CrossingRecord;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.lifecycle.UpstreamQuestion;
 import io.quorate.agent.postgres.rewind.WalFiles;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +52,14 @@ public final class LocalRejoinSteps implements RejoinSteps {
             try (ServerSession session = on.sessions().openQuickly(limit)) {
                 StandbySlots.createMissing(session, standbys);
             }
+            return ActionResult.done();
+        });
+    }
+
+    @Override
+    public ActionResult<Void> requireSafeTimelineSwitch(BooleanSupplier isLeaseSafe, Duration stallLimit) {
+        return Attempts.settle("promote", stallLimit, limit -> {
+            CrossingRecord.requireNone(on, isLeaseSafe, limit);
             return ActionResult.done();
         });
     }

@@ -56,20 +56,23 @@ public final class WalFiles {
      * @param reported the standby's position, which includes received WAL only until the standby is restarted
      */
     public boolean isIncompleteAcrossSegments(WalPosition start, WalPosition reported) throws IOException {
-        Path file = fileOf(start);
-        if (!isFilled(String.valueOf(file.getFileName()))) {
+        if (!crossesSegmentEnd(start)) {
             return false;
         }
-        long pageBytes = pageBytes(file);
+        long pageBytes = pageBytes(fileOf(start));
         long end = endOfRecord(start, pageBytes);
-        if (end <= (start.lsn().value() / segmentBytes + 1) * segmentBytes) {
-            return false;
-        }
         boolean isReceivedInPart = reported.timeline().equals(start.timeline())
                 && reported.lsn().isAfter(start.lsn())
                 && reported.lsn().value() < end;
         long lastPage = (end - 1) / pageBytes * pageBytes;
         return isReceivedInPart || !hasPage(fileOf(new WalPosition(start.timeline(), new Lsn(lastPage))), lastPage);
+    }
+
+    /** Returns whether the record at the given position has been written up to the last page of its segment, and continues in the next one. */
+    public boolean crossesSegmentEnd(WalPosition start) throws IOException {
+        Path file = fileOf(start);
+        return isFilled(String.valueOf(file.getFileName()))
+                && endOfRecord(start, pageBytes(file)) > (start.lsn().value() / segmentBytes + 1) * segmentBytes;
     }
 
     /** Returns whether the segment of this position or a later one, on this timeline or a later one, has been written up to its last page. */
@@ -85,7 +88,7 @@ public final class WalFiles {
         return false;
     }
 
-    private static long pageBytes(Path file) throws IOException {
+    static long pageBytes(Path file) throws IOException {
         return Files.exists(file) ? read(file, PAGE_SIZE_OFFSET, Integer.BYTES).getInt(0) : 0;
     }
 
@@ -114,7 +117,7 @@ public final class WalFiles {
         return position;
     }
 
-    private long skipHeader(long position, long pageBytes) {
+    long skipHeader(long position, long pageBytes) {
         if (position % segmentBytes == 0) {
             return position + FIRST_PAGE_HEADER;
         }
@@ -170,7 +173,7 @@ public final class WalFiles {
         return wal.resolve(WalSegments.name(position.timeline(), position.lsn(), segmentBytes));
     }
 
-    private static ByteBuffer read(Path file, long offset, int length) throws IOException {
+    static ByteBuffer read(Path file, long offset, int length) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.nativeOrder());
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             if (channel.read(bytes, offset) != length) {

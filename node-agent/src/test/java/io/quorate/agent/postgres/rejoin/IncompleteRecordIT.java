@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
@@ -75,7 +76,7 @@ class IncompleteRecordIT {
         String forkSegment = successor.query(CURRENT_SEGMENT).get(0);
         if (isRestarted) {
             standby.done(standby.server().stopFast(LIMIT));
-            removeOldTimelineAfter(forkSegment);
+            removeSegmentsAfter(standby, forkSegment);
             standby.done(standby.server().startFenced(LIMIT));
         }
         successor.execute("INSERT INTO kept VALUES (2)");
@@ -96,12 +97,31 @@ class IncompleteRecordIT {
         assertThat(standby.log()).doesNotContain("PANIC");
     }
 
-    /** Makes the standby's WAL end exactly at the segment boundary, where a primary flushes in the middle of a record. */
-    private void removeOldTimelineAfter(String forkSegment) throws IOException {
-        WalSegments segments = new WalSegments(standby.dataFile("pg_wal"));
+    @Test
+    void a_crashed_primary_is_not_promoted_in_place_if_its_last_record_crosses_a_segment_boundary() throws IOException {
+        RejoinSteps steps = former.server().rejoinSteps().orElseThrow();
+        assertThat(former.server().endAtOnce(LIMIT)).isTrue();
+        former.done(former.server().startFenced(LIMIT));
+        former.done(steps.requireSafeTimelineSwitch(() -> true, LIMIT));
+        servers.promote(former, 3);
+        former.execute("CHECKPOINT");
+        String segment = former.query(CURRENT_SEGMENT).get(0);
+        writeRecord(former, INTO_THE_NEXT_SEGMENT);
+        former.execute("INSERT INTO kept VALUES (2)");
+        assertThat(former.server().endAtOnce(LIMIT)).isTrue();
+        removeSegmentsAfter(former, segment);
+        former.done(former.server().startFenced(LIMIT));
+
+        assertThat(former.failed(steps.requireSafeTimelineSwitch(() -> true, LIMIT)))
+                .contains("crosses a segment boundary");
+    }
+
+    /** Makes the node's WAL end exactly at the segment boundary, where a primary flushes in the middle of a record. */
+    private static void removeSegmentsAfter(TestServer node, String segment) throws IOException {
+        WalSegments segments = new WalSegments(node.dataFile("pg_wal"));
         for (String name : segments.names()) {
-            if (name.substring(TIMELINE_DIGITS).compareTo(forkSegment.substring(TIMELINE_DIGITS)) > 0) {
-                Files.delete(standby.dataFile("pg_wal/" + name));
+            if (name.substring(TIMELINE_DIGITS).compareTo(segment.substring(TIMELINE_DIGITS)) > 0) {
+                Files.delete(node.dataFile("pg_wal/" + name));
             }
         }
     }
