@@ -29,7 +29,7 @@ class LeaseMarginTest {
     @Test
     void the_lease_is_extended_only_when_the_server_needs_more_than_the_margin() {
         assertThat(extensionFor(Duration.ofMillis(800))).isZero();
-        assertThat(extensionFor(Duration.ofMillis(1000))).isEqualTo(Duration.ofSeconds(1));
+        assertThat(extensionFor(Duration.ofSeconds(1))).isEqualTo(Duration.ofSeconds(1));
         assertThat(extensionFor(Duration.ofMillis(20_500))).isEqualTo(Duration.ofSeconds(20));
         assertThat(extensionFor(Duration.ofHours(1))).isEqualTo(Duration.ofMinutes(1));
     }

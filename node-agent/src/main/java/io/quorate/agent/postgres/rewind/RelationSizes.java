@@ -118,6 +118,7 @@ final class RelationSizes {
                 | (parts.group(2) == null ? 0 : Long.parseLong(parts.group(2)));
     }
 
+    @SuppressWarnings("StreamResourceLeak") // every caller closes the stream
     private static DirectoryStream<Path> relationFiles(Path directory) throws IOException {
         return Files.newDirectoryStream(
                 directory,

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -139,12 +138,15 @@ class SlowServerIT {
     }
 
     private ServerObservation await(TestServer node, ServerProcess expected) {
-        AtomicReference<ServerObservation> seen =
-                new AtomicReference<>(node.server().poll());
+        ServerObservation[] seen = {node.server().poll()};
         servers.await(
-                () -> seen.get().process() == expected
-                        || seen.updateAndGet(any -> node.server().poll()).process() == expected,
-                () -> "expected " + expected + ", observed " + seen.get());
-        return seen.get();
+                () -> {
+                    if (seen[0].process() != expected) {
+                        seen[0] = node.server().poll();
+                    }
+                    return seen[0].process() == expected;
+                },
+                () -> "expected " + expected + ", observed " + seen[0]);
+        return seen[0];
     }
 }
