@@ -69,6 +69,7 @@ public final class CloneRun {
         CloneLayout layout = new ClonePreflight(on, upstream, claim.system(), deadline).run();
         int release = new RejoinSource(on, upstream, deadline).release();
         PostgresPrograms programs = on.programs().ofRelease(release, deadline);
+        RewindRun.abandon(on);
         begins.run();
         ServerSnapshot before = stopStandby(deadline);
         ReplacedDirectory replaced = new ReplacedDirectory(on);
@@ -130,7 +131,7 @@ public final class CloneRun {
             // The copy may have taken hours, and somebody may have given the node up meanwhile.
             claim.check();
         } catch (IOException | SQLException | OperationFailed e) {
-            incomplete.removeIfGivenUp();
+            incomplete.removeAbandoned();
             throw e;
         }
     }

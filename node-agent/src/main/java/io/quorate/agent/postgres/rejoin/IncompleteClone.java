@@ -73,9 +73,14 @@ public final class IncompleteClone {
     public void removeIfGivenUp() {
         if (!on.rejoin().isUnderWay()) {
             removeSavedFiles();
+            removeAbandoned();
         }
+    }
+
+    /** Removes a copy that will not become the data directory. A failure is only logged, because the next clone tries again. */
+    void removeAbandoned() {
         boolean isThere = Files.exists(on.files().cloning()) || Files.exists(list);
-        if (!isThere || on.rejoin().isUnderWay()) {
+        if (!isThere) {
             return;
         }
         try {

@@ -105,8 +105,8 @@ final class RewindRecovery {
         if (divergence.hasOwnTimeline()
                 || fork.timeline().equals(theirs)
                 || replayed.lsn().isAfter(fork.lsn())) {
-            throw new CloneRequired("pg_rewind finds nothing to take back, although this node's WAL ends at "
-                    + divergence.end() + ", which node " + upstream.node() + " never had: clone it");
+            throw new CloneRequired("pg_rewind reported that no rewind is required, although this node's WAL ends at "
+                    + divergence.end() + ", which node " + upstream.node() + " never had. This node will be cloned");
         }
         String unused = on.incarnation().renew();
         new WalFiles(on.files().wal(), control().walSegmentBytes()).discardFrom(fork);

@@ -18,6 +18,7 @@ import io.quorate.agent.postgres.lifecycle.DataUnusable;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.rewind.CommonCheckpoint;
 import io.quorate.agent.postgres.rewind.Fork;
 import io.quorate.agent.postgres.rewind.RewindProgram;
 import io.quorate.agent.postgres.rewind.RewindState;
@@ -70,7 +71,7 @@ public final class RewindRun {
     public void run() throws IOException, SQLException, OperationFailed, InterruptedException {
         if (on.rejoin().isUnderWay()) {
             throw new CloneRequired("the data directory is unfinished ("
-                    + on.rejoin().operation().orElse("?") + ") and cannot be rewound: clone it");
+                    + on.rejoin().operation().orElse("?") + ") and cannot be rewound. This node will be cloned");
         }
         attempt(this::begin);
     }
@@ -80,12 +81,32 @@ public final class RewindRun {
         RewindState state = on.rejoin()
                 .resumeState()
                 .flatMap(RewindState::parse)
-                .orElseThrow(() -> new CloneRequired("there is no rewind that can be resumed: clone this node"));
+                .orElseThrow(
+                        () -> new CloneRequired("there is no rewind that can be resumed. This node will be cloned"));
         if (!on.processes().endAll(END_LIMIT)) {
             throw new OperationFailed("could not kill the processes of the interrupted rewind: "
                     + on.processes().all());
         }
+        keepUnarchivedWal(on);
         attempt(note -> resume(state, note));
+    }
+
+    /** Gives up an interrupted rewind for a clone, so that it is not resumed if the clone fails. */
+    static void abandon(ServerContext on) throws IOException {
+        if (on.rejoin().resumeState().isPresent()) {
+            keepUnarchivedWal(on);
+            on.rejoin().record(on.rejoin().operation().orElse("rewind"), Optional.empty());
+        }
+        new SavedFiles(on).discard();
+    }
+
+    /** Keeps the unarchived WAL that an interrupted pg_rewind has removed. In this stage no server has run that could have recycled it. */
+    private static void keepUnarchivedWal(ServerContext on) {
+        Optional<Stage> stage =
+                on.rejoin().resumeState().flatMap(RewindState::parse).map(RewindState::stage);
+        if (stage.equals(Optional.of(Stage.COPYING))) {
+            new RescuedWal(on).keepRemoved();
+        }
     }
 
     @FunctionalInterface
@@ -131,8 +152,8 @@ public final class RewindRun {
         int release = DataDirectoryLook.majorVersion(on.files().data()).orElse(0);
         List<Path> others = LinkedDirectories.ofOthers(on.files().data(), release);
         if (!others.isEmpty()) {
-            throw new CloneRequired(
-                    "pg_rewind would remove " + others.get(0) + ", which belongs to data that were kept: clone it");
+            throw new CloneRequired("pg_rewind would remove " + others.get(0)
+                    + ", which belongs to data that were kept. This node will be cloned");
         }
     }
 
@@ -162,6 +183,8 @@ public final class RewindRun {
     }
 
     private void begin(ProgressNote note) throws IOException, SQLException, OperationFailed, InterruptedException {
+        // Records the identity of the data directory if that has not happened yet. A resumed rewind checks it.
+        Optional<String> unused = on.incarnation().read();
         ServerSnapshot before = stopCleanly();
         WalPosition end = before.endOr(new ServerStop(on).endOfWal(step()));
         Optional<Divergence> divergence;
@@ -195,6 +218,10 @@ public final class RewindRun {
 
     private void resume(RewindState state, ProgressNote note)
             throws IOException, SQLException, OperationFailed, InterruptedException {
+        if (!on.incarnation().isOfThisDirectory()) {
+            throw new CloneRequired(
+                    "cannot resume the rewind: the data directory has been replaced. This node will be cloned");
+        }
         if (state.stage() == Stage.RECOVERING) {
             recovery(note).complete();
             return;
@@ -249,12 +276,15 @@ public final class RewindRun {
         note.show("saving the WAL since the last common checkpoint");
         try (ServerSession session = openSource()) {
             SourceWal source = new SourceWal(on, session);
+            source.reportFetches(name -> note.show("fetching WAL segment " + name + " from " + upstream.node()));
             RewindRoom.require(on, session);
             if (state.isPresent()) {
                 WalPosition end = state.get().end();
-                Lsn from = SavedFiles.earliestRedo(control(), state.get().fork().lsn());
-                source.fetchMissing(from, state.get().fork().lsn());
-                saved.save(source, new DivergentWal(on).historyOf(end.timeline()), from, end.lsn());
+                Lsn fork = state.get().fork().lsn();
+                TimelineHistory ours = new DivergentWal(on).historyOf(end.timeline());
+                Lsn from = new CommonCheckpoint(on.files().wal(), source, ours, fork).earliestRedo(control());
+                source.fetchMissing(from, fork);
+                saved.save(source, ours, from, end.lsn());
             }
             new RescuedWal(on).hold(source.history(), source.segmentBytes(), step());
         }

@@ -53,10 +53,16 @@ public final class RewindProgram {
             }
             return progress.measure();
         });
-        ProgramRun run = on.programs().run("pg_rewind", arguments(upstream), deadline, line -> {
-            hasBegunChanges.compareAndSet(false, line.contains(CHANGES_BEGIN));
-            progress.read(line);
-        });
+        ProgramRun run;
+        try {
+            run = on.programs().run("pg_rewind", arguments(upstream), deadline, line -> {
+                hasBegunChanges.compareAndSet(false, line.contains(CHANGES_BEGIN));
+                progress.read(line);
+            });
+        } catch (OperationFailed | InterruptedException e) {
+            new RescuedWal(on).keepRemoved();
+            throw e;
+        }
         on.rejoin().reached(Boundary.PROGRAM_ENDED);
         on.fence().restore();
         new RescuedWal(on).keepRemoved();

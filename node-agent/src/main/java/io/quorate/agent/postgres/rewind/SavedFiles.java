@@ -1,6 +1,5 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.WalSegments;
@@ -48,11 +47,6 @@ public final class SavedFiles {
     public SavedFiles(ServerContext on) {
         this.on = on;
         this.wal = on.files().wal();
-    }
-
-    /** Returns a position that is not after the redo position of the last checkpoint before the fork. */
-    public static Lsn earliestRedo(ControlData control, Lsn fork) {
-        return fork.isAfter(control.checkpoint().lsn()) ? control.redo() : new Lsn(0);
     }
 
     /** Saves everything durably, and replaces what an earlier attempt has saved. */

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Lists the WAL that the source server of a rewind has at one moment, and fetches segments from it. Segments are identified by number. */
@@ -34,6 +35,7 @@ public final class SourceWal {
     private final Lsn flushed;
     private final Set<String> names;
     private final Optional<Lsn> reservedFrom;
+    private Consumer<String> fetches = name -> {};
 
     /** @param session a session with the source server, which must stay open for {@link #fetch} */
     public SourceWal(ServerContext on, ServerSession session) throws SQLException {
@@ -66,6 +68,11 @@ public final class SourceWal {
         String text = primary.text(
                 "SELECT convert_from(pg_read_binary_file(?), 'UTF8')", "pg_wal/" + TimelineHistory.fileName(timeline));
         return TimelineHistory.parse(timeline, text);
+    }
+
+    /** Passes the name of each segment to the listener before the segment is fetched. */
+    public void reportFetches(Consumer<String> listener) {
+        fetches = listener;
     }
 
     public TimelineHistory history() {
@@ -176,6 +183,7 @@ public final class SourceWal {
 
     /** Copies a segment into {@code pg_wal}. It is marked as archived, because archiving it is the source's task. */
     void fetch(String name) throws IOException, SQLException {
+        fetches.accept(name);
         Path part = on.files().wal().resolve(name + ".part");
         on.writer().write(part, "");
         try (OutputStream content = Files.newOutputStream(part)) {

@@ -65,7 +65,7 @@ class LostPromotionIT {
 
         // From PostgreSQL 16 on pg_rewind sees the promotion without its checkpoint, and takes it back.
         if (rewind instanceof ActionResult.Failed<?> failed) {
-            assertThat(failed.reason()).contains("pg_rewind finds nothing to take back", "on timeline 3", "clone it");
+            assertThat(failed.reason()).contains("no rewind is required", "on timeline 3", "will be cloned");
             b.done(b.server().startFenced(LIMIT));
             b.done(b.server().cloneFrom(c.asUpstream(), LIMIT));
         }

@@ -81,7 +81,7 @@ class InterruptedRejoinIT {
 
         assertUnfinished(left, "rewind to");
         assertThat(left.failed(left.server().rewindTo(primary().asUpstream(), LIMIT)))
-                .contains("clone it");
+                .contains("will be cloned");
         left.done(left.server().cloneFrom(primary().asUpstream(), LIMIT));
         assertFollows(left, life);
     }

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ActionResult.Extent;
 import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
+import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
@@ -14,6 +15,7 @@ import io.quorate.agent.postgres.local.TestServers;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -68,6 +70,10 @@ class RewindWalIT {
 
     @Test
     void the_source_supplies_the_common_checkpoint_that_a_checkpoint_after_the_fork_has_recycled() {
+        String olderSegment = a.query(CURRENT_SEGMENT).get(0);
+        // The first switch does nothing in the empty segment that the clone has left.
+        switchSegments(a, 2);
+        a.execute("CHECKPOINT");
         String checkpointSegment = a.query("SELECT pg_walfile_name(checkpoint_lsn) FROM pg_control_checkpoint()")
                 .get(0);
         switchSegments(a, 2);
@@ -76,8 +82,14 @@ class RewindWalIT {
         assertThat(a.dataFile("pg_wal/" + checkpointSegment)).doesNotExist();
         b.done(steps(b).reserveWal(Set.of(a.settings().node()), LIMIT));
         failOver();
+        assertThat(b.dataFile("pg_wal/" + olderSegment)).exists();
+        LocalPostgresServer server = a.restartAgent(boundary -> {
+            if (boundary == Boundary.BEFORE_MARKER) {
+                assertThat(a.dataFile("pg_wal/" + olderSegment)).doesNotExist();
+            }
+        });
 
-        a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+        a.done(server.rewindTo(b.asUpstream(), LIMIT));
 
         assertFollows();
     }
@@ -142,6 +154,68 @@ class RewindWalIT {
 
         assertFollows();
         assertThat(a.query("SELECT count(*)::text FROM later")).containsExactly("1000");
+    }
+
+    @Test
+    void unarchived_wal_that_an_interrupted_rewind_has_removed_is_kept() throws IOException {
+        String segment = checkpointAcrossSegments();
+        diverge();
+        failOver();
+        b.execute("CHECKPOINT");
+        new WalSegments(a.dataFile("pg_wal")).forget(segment);
+        Files.deleteIfExists(a.dataFile("pg_wal/archive_status/" + segment + ".done"));
+        Files.createFile(a.dataFile("pg_wal/archive_status/" + segment + ".ready"));
+        loseAgentAfterPgRewind();
+        assertThat(a.dataFile("pg_wal/" + segment)).doesNotExist();
+
+        a.done(steps(a).resumeRewind(b.asUpstream(), LIMIT));
+
+        String system = b.query("SELECT system_identifier::text FROM pg_control_system()")
+                .get(0);
+        assertThat(a.settings().state().resolve("unarchived/" + system + "/" + segment))
+                .exists();
+    }
+
+    @Test
+    void a_rewind_is_not_resumed_in_a_data_directory_that_was_replaced() throws IOException {
+        diverge();
+        failOver();
+        loseAgentAfterPgRewind();
+        Files.copy(a.dataFile("PG_VERSION"), a.dataFile("restored"), StandardCopyOption.COPY_ATTRIBUTES);
+        Files.move(a.dataFile("restored"), a.dataFile("PG_VERSION"), StandardCopyOption.REPLACE_EXISTING);
+
+        assertFailed(steps(a).resumeRewind(b.asUpstream(), LIMIT), Extent.FOR_DATA, "has been replaced");
+
+        assertThat(a.dataFile("backup_label")).as("nothing was undone").exists();
+    }
+
+    @Test
+    void a_rewind_that_was_given_up_for_a_clone_is_not_resumed_when_the_clone_fails() throws Exception {
+        diverge();
+        failOver();
+        loseAgentAfterPgRewind();
+        CompletableFuture<ActionResult<Void>> clone;
+        try (StallingRelay relay = new StallingRelay(b.settings().port(), PART_OF_A_REWIND)) {
+            clone = CompletableFuture.supplyAsync(() -> a.server().cloneFrom(b.asUpstreamAt(relay.port()), LIMIT));
+            servers.await(relay::hasStalled, () -> "pg_basebackup copies: " + clone);
+            assertThat(a.settings().state().resolve("rewind")).doesNotExist();
+        }
+        assertThat(a.failed(clone.get())).contains("pg_basebackup");
+
+        assertThat(a.restartAgent().rejoinSteps().orElseThrow().canResumeRewind())
+                .isFalse();
+    }
+
+    private void loseAgentAfterPgRewind() {
+        LocalPostgresServer server = a.restartAgent(boundary -> {
+            if (boundary == Boundary.PROGRAM_ENDED) {
+                throw new InterruptedException("the agent is killed");
+            }
+        });
+        assertThat(server.rewindTo(b.asUpstream(), LIMIT)).isInstanceOf(ActionResult.Failed.class);
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(a.restartAgent().rejoinSteps().orElseThrow().canResumeRewind())
+                .isTrue();
     }
 
     /** Lets a checkpoint that is caused by max_wal_size spread over the following segments. Returns the segment of its redo position. */
