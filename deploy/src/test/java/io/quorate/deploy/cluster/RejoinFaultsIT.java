@@ -32,8 +32,7 @@ class RejoinFaultsIT {
                     cluster.awaitThat(
                             standby + " has received a part of the record",
                             STEP,
-                            () -> probe.value("SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192")
-                                    .equals("t"));
+                            () -> "t".equals(probe.value("SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192")));
                 }
             }
 

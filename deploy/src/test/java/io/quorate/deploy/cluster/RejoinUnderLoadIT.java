@@ -1,5 +1,6 @@
 package io.quorate.deploy.cluster;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -65,7 +66,7 @@ class RejoinUnderLoadIT {
                     "a checkpoint spans segments",
                     STEP,
                     () -> load.keepRunning()
-                            && probe.value(HAS_SPREAD_CHECKPOINT).equals("t"));
+                            && "t".equals(probe.value(HAS_SPREAD_CHECKPOINT)));
         }
         AgentLog log = AgentLog.of(cluster.node(former));
         List<AgentLog> all =
@@ -93,10 +94,10 @@ class RejoinUnderLoadIT {
                     cluster.awaitThat(
                             standby + " has the balances of the primary",
                             STEP,
-                            () -> probe.value(BALANCES).equals(ofPrimary.value(BALANCES)));
+                            () -> requireNonNull(probe.value(BALANCES)).equals(ofPrimary.value(BALANCES)));
                 }
             }
-            assertThat(Stream.of(ofPrimary.value(BALANCES).split(" ", -1)).distinct())
+            assertThat(Stream.of(requireNonNull(ofPrimary.value(BALANCES)).split(" ", -1)).distinct())
                     .as("accounts, branches and history have the same sum")
                     .hasSize(1);
         }

@@ -286,6 +286,7 @@ public final class AgentLoop implements AutoCloseable {
         if (parts.isWitness() || isFenced || actions.stop().isDone()) {
             return;
         }
+        memory.sawRecovery(parts.server().isRecoveryAdvancing());
         for (int i = 0; i < ACTIONS_PER_TURN; i++) {
             NodeView view = view(applied.state(), seen);
             SyncWork standbys = sync.work(view);
@@ -335,7 +336,6 @@ public final class AgentLoop implements AutoCloseable {
             watch.look();
             return;
         }
-        memory.sawRecovery(parts.server().isRecoveryAdvancing());
         if (memory.view().operation().isPresent() && server.isPresent()) {
             // What is seen in the middle of an operation says nothing about its end, but a death or a hang counts.
             boolean counts = memory.view().onlyTends()

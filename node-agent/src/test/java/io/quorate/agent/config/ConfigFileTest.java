@@ -96,7 +96,7 @@ class ConfigFileTest {
                         Path.of("/srv/quorate/state/secrets"),
                         "app",
                         "app",
-                        4L << 30,
+                        16L << 30,
                         new ReservedSpace(Path.of("/srv/quorate/state/raft"), 64L << 20)));
     }
 

@@ -146,6 +146,17 @@ public final class PostgresPrograms {
         String unused = output("pg_ctl", List.of("reload", "-D", files.data().toString()), deadline.atMost(SHORT));
     }
 
+    /** Sends a signal to one of the server's processes. The shell shares the agent's protection from load, and has its own time limit. */
+    public ProgramRun signal(String name, String pid) throws OperationFailed, InterruptedException {
+        List<String> command = new ArrayList<>(account.commandPrefix());
+        command.addAll(List.of("/bin/sh", "-c", "kill -s \"$0\" \"$1\"", name, pid));
+        try {
+            return programs.run(command, Map.of(), SHORT);
+        } catch (IOException e) {
+            throw new OperationFailed("could not start a shell to send SIG" + name, e);
+        }
+    }
+
     /** Such as {@code 15.18}. */
     public String version(Deadline deadline) throws OperationFailed, InterruptedException {
         Matcher matcher = VERSION.matcher(output("postgres", List.of("--version"), deadline.atMost(SHORT)));

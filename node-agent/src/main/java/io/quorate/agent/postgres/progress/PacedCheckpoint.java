@@ -11,7 +11,6 @@ import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -137,8 +136,7 @@ final class PacedCheckpoint implements AutoCloseable {
         on.live()
                 .writeTemporary(ConfigText.setting(TARGET, String.format(Locale.ROOT, "%.9f", target))
                         + ConfigText.setting("checkpoint_flush_after", "256kB"));
-        List<String> signal = List.of("/bin/sh", "-c", "kill -HUP " + checkpointer);
-        ProgramRun run = on.programs().other(signal, deadline, line -> {});
+        ProgramRun run = on.programs().signal("HUP", checkpointer);
         if (!run.isSuccess()) {
             throw new OperationFailed("could not signal the checkpointer: sh " + run.summary());
         }

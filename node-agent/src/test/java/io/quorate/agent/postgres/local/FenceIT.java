@@ -161,8 +161,8 @@ class FenceIT {
 
     @Test
     void locks_that_name_a_process_which_is_no_server_do_not_keep_it_from_starting() throws IOException {
-        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
         List<String> lock = new ArrayList<>(Files.readAllLines(a.dataFile("postmaster.pid")));
+        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
         lock.set(0, "1");
         Files.write(a.dataFile("postmaster.pid"), lock);
 

@@ -40,6 +40,8 @@ class TestServersIT {
             TestServer node = servers.node(0);
             segment = SharedSegment.of(node.settings().data()).orElseThrow();
             SharedSegment.releaseBelow(servers.root());
+            // A running postmaster could notice that its children were killed, and release the segment itself.
+            StandInServer.stop(node.processes().postmaster().orElseThrow());
             assertThat(node.processes().endAll(TestServers.OPERATION_LIMIT)).isTrue();
             assertThat(segment.exists()).isTrue();
         }
