@@ -32,7 +32,9 @@ class RejoinFaultsIT {
                     cluster.awaitThat(
                             standby + " has received a part of the record",
                             STEP,
-                            () -> "t".equals(probe.value("SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192")));
+                            () -> "t"
+                                    .equals(probe.value(
+                                            "SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192")));
                 }
             }
 

@@ -65,8 +65,7 @@ class RejoinUnderLoadIT {
             cluster.awaitThat(
                     "a checkpoint spans segments",
                     STEP,
-                    () -> load.keepRunning()
-                            && "t".equals(probe.value(HAS_SPREAD_CHECKPOINT)));
+                    () -> load.keepRunning() && "t".equals(probe.value(HAS_SPREAD_CHECKPOINT)));
         }
         AgentLog log = AgentLog.of(cluster.node(former));
         List<AgentLog> all =
@@ -97,7 +96,8 @@ class RejoinUnderLoadIT {
                             () -> requireNonNull(probe.value(BALANCES)).equals(ofPrimary.value(BALANCES)));
                 }
             }
-            assertThat(Stream.of(requireNonNull(ofPrimary.value(BALANCES)).split(" ", -1)).distinct())
+            assertThat(Stream.of(requireNonNull(ofPrimary.value(BALANCES)).split(" ", -1))
+                            .distinct())
                     .as("accounts, branches and history have the same sum")
                     .hasSize(1);
         }

@@ -204,7 +204,8 @@ class NodeRulesExhaustiveTest {
                 return facts.server() != Server.SLOW_STANDBY
                         || action != NodeAction.END_AT_ONCE
                         || facts.standing() == Standing.NO_MEMBER
-                        // A failed restart in place must end. Only a server that is known to be read-only can release instead.
+                        // A failed restart in place must end. Only a server that is known to be read-only can release
+                        // instead.
                         || facts.is(Fact.RESTART_OVERDUE)
                         || NodeRules.decide(facts)
                                 .equals(NodeRules.decide(changed(facts, Server.STANDBY, facts.others())));

@@ -1,7 +1,6 @@
 package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -9,8 +8,6 @@ import io.quorate.agent.process.ProcessStatus;
 import io.quorate.agent.process.ProgramRun;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;
-import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -25,7 +22,6 @@ public final class Archiver {
             Pattern.compile(": archiver( +(archiving|last was|failed on) [0-9A-F]{8}\\S*)? *$");
 
     private static final int FIRST_WOKEN_BY_RELOAD = 14;
-    private static final Duration TO_SIGNAL = Duration.ofSeconds(10);
 
     private final ServerContext on;
 
@@ -74,10 +70,10 @@ public final class Archiver {
         if (archiver.isEmpty()) {
             return;
         }
-        String command = "kill -USR1 " + archiver.get().pid();
-        ProgramRun run = on.programs().other(List.of("/bin/sh", "-c", command), Deadline.in(TO_SIGNAL), line -> {});
+        String pid = Long.toString(archiver.get().pid());
+        ProgramRun run = on.programs().signal("USR1", pid);
         if (!run.isSuccess() && archiver.get().isAlive()) {
-            throw new OperationFailed(command + " " + run.summary());
+            throw new OperationFailed("kill -USR1 " + pid + " " + run.summary());
         }
     }
 }

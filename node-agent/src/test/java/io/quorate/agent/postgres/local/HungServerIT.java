@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.process.ProcessStatus;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.StandInServer;
 import java.io.IOException;
@@ -68,7 +69,15 @@ class HungServerIT {
 
     @Test
     void a_server_that_is_stopped_as_a_whole_counts_as_silent() {
-        a.processes().all().forEach(this::stop);
+        // A stopped postmaster reaps no child, so a session that is just exiting can still be signalled.
+        stop(a.processes().postmaster().orElseThrow());
+        a.processes().all().forEach(pid -> StandInServer.signal("-STOP", pid));
+        servers.await(
+                () -> a.processes().all().stream()
+                        .allMatch(pid -> ProcessStatus.of(pid)
+                                .map(ProcessStatus::isStopped)
+                                .orElse(true)),
+                () -> "not all processes are stopped");
 
         requireSilent();
 
