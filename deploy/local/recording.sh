@@ -107,6 +107,7 @@ remove_recording() {
         signal INT "${pids[@]}"
         wait_until_none 5 server_pid n1 || true
         kill_all n1
+        remove_control_group n1
         release_segment n1
     ) || {
         # The directory stays: by it the next one finds what is left.
