@@ -5,6 +5,9 @@ import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.InfrastructureException;
 import io.quorate.chaos.lab.Shape;
 import io.quorate.chaos.workload.ComputingSessions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +66,7 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
         private final List<ProcessHandle> backends;
         private final KillWatch watch;
         private final List<String> objections = new ArrayList<>();
-        private Duration cpuTime = Duration.ZERO;
+        private long runnable;
 
         private Load(Scene scene) {
             this.scene = scene;
@@ -80,17 +83,20 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
                         "found " + backends.size() + " of " + count + " backends on " + host.name());
             }
             host.resources().useOneProcessor();
-            Duration before = totalCpuTime();
             watch.start();
             sessions.compute();
             LockSupport.parkNanos(WARM_UP.toNanos());
-            cpuTime = totalCpuTime().minus(before);
+            runnable = backends.stream().filter(Load::isRunnable).count();
         }
 
-        private Duration totalCpuTime() {
-            return backends.stream()
-                    .flatMap(backend -> backend.info().totalCpuDuration().stream())
-                    .reduce(Duration.ZERO, Duration::plus);
+        /** CPU time is no evidence: the kernel reports it in units of 10 ms, and each of 1,000 sessions gets less in that time. */
+        private static boolean isRunnable(ProcessHandle backend) {
+            try {
+                String stat = Files.readString(Path.of("/proc", Long.toString(backend.pid()), "stat"));
+                return stat.startsWith(") R", stat.lastIndexOf(')'));
+            } catch (IOException exited) {
+                return false;
+            }
         }
 
         /** Ends the measurement, before the fault is healed and terminates the remaining sessions itself. */
@@ -104,9 +110,9 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
                 objections.add(host.name() + " was fenced late: " + timing.text());
             }
             return Evidence.when(
-                    cpuTime.compareTo(Duration.ZERO) > 0,
-                    "%d sessions on %s used %d ms of CPU time in their first %d s; %s"
-                            .formatted(count, host.name(), cpuTime.toMillis(), WARM_UP.toSeconds(), timing.text()));
+                    runnable > count / 2,
+                    "%d of %d sessions on %s were runnable after %d s; %s"
+                            .formatted(runnable, count, host.name(), WARM_UP.toSeconds(), timing.text()));
         }
 
         private Optional<Long> firstCommit() {

@@ -123,7 +123,8 @@ class SlowDiskIT {
     /** Returns {@code MAJOR:MINOR} of the whole disk, because the kernel does not throttle a partition. */
     private static String diskOf(Path directory) throws IOException {
         long number = (Long) Files.getAttribute(directory, "unix:dev");
-        Path device = Path.of("/sys/dev/block", ((number >> 8) & 0xfff) + ":" + ((number & 0xff) | ((number >> 12) & 0xfff00)));
+        Path device = Path.of(
+                "/sys/dev/block", ((number >> 8) & 0xfff) + ":" + ((number & 0xff) | ((number >> 12) & 0xfff00)));
         assumeTrue(Files.exists(device), "needs a temporary directory on a block device");
         Path disk =
                 Files.exists(device.resolve("partition")) ? device.toRealPath().resolve("..") : device;
