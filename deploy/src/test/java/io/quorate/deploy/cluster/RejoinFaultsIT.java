@@ -25,6 +25,8 @@ class RejoinFaultsIT {
             try (ServerProbe probe = cluster.probe(former)) {
                 // Without the WAL writer, only the segments that the record fills are flushed and sent.
                 stopProcesses(cluster, former, "walwriter");
+                // The agent would flush the rest of the record when it sees WAL waiting for 2 s.
+                cluster.succeed("freeze", former, "agent");
                 probe.value("SELECT pg_logical_emit_message(false, 'test', repeat('x', 17000000))");
             }
             for (String standby : standbys) {

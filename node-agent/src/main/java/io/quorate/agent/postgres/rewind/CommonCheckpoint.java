@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /** Finds the last checkpoint before the fork by reading the WAL backwards, as pg_rewind does. Fetches the segments that it lacks on the way. */
 public final class CommonCheckpoint {
-    /** The offsets are those of {@code XLogRecord}, followed by a short data header and {@code CheckPoint}. */
+    /** The offsets are those of the record header, followed by a short data header and {@code CheckPoint}. */
     private static final int PREVIOUS_OFFSET = 8;
 
     private static final int INFO_OFFSET = 16;
@@ -21,7 +21,7 @@ public final class CommonCheckpoint {
     private static final int RECORD_HEADER = 24;
     private static final int REDO_OFFSET = 26;
 
-    /** None of these bits is set in {@code XLOG_CHECKPOINT_SHUTDOWN} and {@code XLOG_CHECKPOINT_ONLINE}. */
+    /** None of these bits is set in the records of shutdown checkpoints and online checkpoints. */
     private static final int OTHER_RECORD_TYPES = 0xE0;
 
     private static final Lsn UNKNOWN = new Lsn(0);
