@@ -27,7 +27,8 @@ class RejoinFaultsIT {
                 stopProcesses(cluster, former, "walwriter");
                 // The agent would flush the rest of the record when it sees WAL waiting for 2 s.
                 cluster.succeed("freeze", former, "agent");
-                probe.value("SELECT pg_logical_emit_message(false, 'test', repeat('x', 17000000))");
+                // The record must exceed a segment by more than wal_buffers, or no segment is completed.
+                probe.value("SELECT pg_logical_emit_message(false, 'test', repeat('x', 30000000))");
             }
             for (String standby : standbys) {
                 try (ServerProbe probe = cluster.probe(standby)) {
