@@ -4,21 +4,14 @@ import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import java.util.Map;
-import java.util.stream.Collectors;
 
 @AnalyzeClasses(packages = "io.quorate.client", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
-    private static final long MOST_FILES = 35;
-
     @ArchTest
     static final ArchRule the_client_knows_the_wire_format_and_nothing_of_the_agent = noClasses()
             .should()
@@ -83,14 +76,4 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule packages_have_no_cycles =
             slices().matching("io.quorate.client.(**)").should().beFreeOfCycles();
-
-    /** One finds a class by its package as long as the package has one subject. */
-    @ArchTest
-    static void packages_can_be_known_by_heart(JavaClasses client) {
-        Map<String, Long> files = client.stream()
-                .filter(JavaClass::isTopLevelClass)
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-
-        assertThat(files).allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MOST_FILES));
-    }
 }

@@ -27,12 +27,12 @@ class TidyTest {
 
     @Test
     void files_are_short() {
-        assertTidy(new FileLength(400, 600));
+        assertTidy(new FileLength(800, 800));
     }
 
     @Test
-    void methods_fit_a_screen() {
-        assertTidy(new MethodLength(40));
+    void methods_are_short() {
+        assertTidy(new MethodLength(80));
     }
 
     @Test

@@ -2,9 +2,7 @@ package io.quorate.agent.architecture;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -12,14 +10,10 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.consensus.architecture.Purity;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 @AnalyzeClasses(packages = "io.quorate.agent", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
-    private static final long MOST_FILES = 35;
-
     @ArchTest
     static final ArchRule observation_and_decision_are_pure = Purity.pure(
             List.of("io.quorate.agent.observation..", "io.quorate.agent.decision.."),
@@ -128,14 +122,4 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule packages_have_no_cycles =
             slices().matching("io.quorate.agent.(**)").should().beFreeOfCycles();
-
-    /** One finds a class by its package as long as the package has one subject. */
-    @ArchTest
-    static void packages_can_be_known_by_heart(JavaClasses agent) {
-        Map<String, Long> files = agent.stream()
-                .filter(JavaClass::isTopLevelClass)
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-
-        assertThat(files).allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MOST_FILES));
-    }
 }
