@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Takes the whole cluster back to an earlier state, out of a backup and the WAL archive.",
             "The backup is copied while clients go on. Then they wait until the WAL is replayed, and the other nodes are cloned anew.",
-            "Whatever fails leaves the present data in use. They stay beside the restored ones; 'clusterctl upgrade-server --back' returns to them."
+            "Whatever fails leaves the present data in use. They stay beside the restored ones; --undo returns to them."
         })
 public final class RestoreCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
@@ -58,6 +58,12 @@ public final class RestoreCommand implements Callable<Integer> {
             })
     private String wish = WantedState.LATEST;
 
+    @Option(
+            names = "--undo",
+            description =
+                    "Return to the data that the last restore replaced. What was written since the restore is lost.")
+    private boolean isUndo;
+
     @Mixin
     private final StepOptions steps = new StepOptions();
 
@@ -67,6 +73,9 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (isUndo) {
+            return new RestoreUndo(invocation, spec, steps).run().number();
+        }
         WantedState wanted;
         try {
             wanted = WantedState.parse(wish, ZoneId.systemDefault());
@@ -167,7 +176,7 @@ public final class RestoreCommand implements Callable<Integer> {
                             () -> BackupText.done("restore", "restored", elapsed),
                             () -> RestartText.progress(elapsed, "restored", status.getPrimary() + " takes writes")
                                     + "\nThe other nodes clone it anew ('clusterctl wait --for healthy' waits for them).\n"
-                                    + "The data of before are kept beside the restored ones: 'clusterctl upgrade-server --back' returns to them.\n");
+                                    + "The data of before are kept beside the restored ones: 'clusterctl restore --undo' returns to them.\n");
                     return ExitCode.OK;
                 });
     }

@@ -145,7 +145,7 @@ class BackupCommandTest {
     @Test
     void a_restore_is_checked_first() {
         Typed.Result result = run("restore", "--to", "2026-12-23 07:33:11+01", "--yes");
-        assertThat(result.out()).contains("n1 takes writes", "upgrade-server --back");
+        assertThat(result.out()).contains("n1 takes writes", "restore --undo").doesNotContain("upgrade");
         assertThat(primary.service().commands())
                 .map(UpgradeServerRequest.class::cast)
                 .map(UpgradeServerRequest::getDryRun)
