@@ -11,6 +11,8 @@ postgresql_versions=(13 16 17 18)
 initials_of_slow_tests=(A B-E F-K L-Q R S-Z)
 # By their paths: node-agent has tests with the same names.
 on_real_nodes=$(printf ',io/quorate/deploy/cluster/%s' SettingsIT RejoinIT RollingRestartIT AdoptionIT)
+# The tests that use pgBackRest or the WAL archive, in node-agent and in deploy.
+backup_tests='*Backup*IT,*Restore*IT,*Archiv*IT,*Repository*IT,*Dump*IT'
 
 run_parts() {
     local commit
@@ -53,6 +55,7 @@ all_parts() {
         part "real nodes with PostgreSQL $version" -pl deploy "${only[@]}" -Dpostgres.version="$version" \
             -Dit.test="${on_real_nodes:1}"
     done
+    backup_part
     part "the model" -pl consensus "${only[@]}" -Dit.test=ProtocolModelIT
     for config in "$project_root"/consensus/model/Large*.cfg; do
         config=${config##*/}
@@ -68,6 +71,13 @@ all_parts() {
     part "a round of the benchmark" -pl deploy "${only[@]}" -Dit.test=BenchmarkIT -Dbenchmark.rounds=1 \
         -Dbenchmark.output="$project_root/target"
     part "overhead" -Pendurance -pl deploy "${only[@]}" -Dit.test=OverheadIT
+}
+
+# Runs the backup tests with the versions of Debian 13, or with a later pgBackRest if one is installed.
+backup_part() {
+    local maven_wrapper=''
+    pgbackrest_knows 18 || maven_wrapper=$project_root/deploy/local/with-new-pgbackrest
+    part "backups of PostgreSQL 17 with pgBackRest 2.55" -pl deploy "${only[@]}" -Dpostgres.version=17 -Dit.test="$backup_tests"
 }
 
 # Debian 12 has 2.45. The versions are those of deploy/docs/backup-repositories.md.

@@ -31,7 +31,7 @@ timed_maven() {
     # Until it says so, a signal would end it.
     while [[ ! -e $notes.reading ]] && kill -0 "$reader" 2>/dev/null; do sleep 0.01; done
     rm -f "$notes.reading"
-    attend mvn "$@" >&"$output" || code=$?
+    attend ${maven_wrapper:+"$maven_wrapper"} mvn "$@" >&"$output" || code=$?
     exec {output}>&-
     # It ends with what it reads.
     wait "$reader" || say "some of what Maven said is missing"

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Which parts {@code verify --all} runs; Maven, git and what they look at are stand-ins. */
 class VerifyPartsTest {
     /** With one larger model. */
-    private static final int PARTS = 25;
+    private static final int PARTS = 26;
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -29,6 +30,7 @@ class VerifyPartsTest {
             git() { if [[ $3 == status ]]; then printf %s "$differences"; else echo "$checked_out"; fi; }
             timed_maven() {
                 echo "$*" >>ran
+                [[ ! ${maven_wrapper-} ]] || echo "${maven_wrapper##*/} $*" >>wrapped
                 [[ ! -e fails || $* != *simulated-lives.tsv* ]] || return "$(cat fails)"
             }
             tools='JDK 17'
@@ -98,10 +100,22 @@ class VerifyPartsTest {
         CommandRun chosen = runAll("chosen_parts=('PostgreSQL 17' overhead)");
         assertThat(chosen.exitCode()).isZero();
         assertThat(chosen.output()).contains("not chosen     every change", "passed         overhead");
-        assertThat(ran()).hasSize(3);
+        assertThat(ran()).hasSize(4);
 
         assertThat(runAll("").exitCode()).isZero();
-        assertThat(ran()).hasSize(PARTS - 3);
+        assertThat(ran()).hasSize(PARTS - 4);
+    }
+
+    @Test
+    void the_backup_tests_get_a_newer_pgbackrest_only_if_the_installed_one_is_too_old() throws IOException {
+        runAll("pgbackrest() { echo 'pgBackRest 2.55.1'; }");
+        assertThat(folder.resolve("wrapped")).doesNotExist();
+
+        runAll("again=yes; pgbackrest() { echo 'pgBackRest 2.45'; }");
+        assertThat(Files.readAllLines(folder.resolve("wrapped")))
+                .singleElement(InstanceOfAssertFactories.STRING)
+                .startsWith("with-new-pgbackrest ")
+                .contains("-Dpostgres.version=17", "*Backup*IT", "*Restore*IT");
     }
 
     @Test
