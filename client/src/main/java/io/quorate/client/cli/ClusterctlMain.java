@@ -13,6 +13,7 @@ import java.security.Security;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** The program {@code clusterctl}. */
 public final class ClusterctlMain {
@@ -51,6 +52,11 @@ public final class ClusterctlMain {
     public static int run(Map<String, String> environment, PrintWriter out, PrintWriter err, String... args) {
         BufferedReader nobody = new BufferedReader(Reader.nullReader());
         return run(new Shell(nobody, out, err, new Terminal(false, false, false), environment), args);
+    }
+
+    /** Returns the model of all commands and their options, without running a command. */
+    public static CommandSpec commandModel() {
+        return RootCommand.commandModel(Shell.ofProcess());
     }
 
     static int run(Shell shell, String... args) {

@@ -46,6 +46,10 @@ final class RootCommand implements Callable<Integer> {
                 .execute(args);
     }
 
+    static CommandSpec commandModel(Shell shell) {
+        return commandLine(shell, CommandSet.NAMES).getCommandSpec();
+    }
+
     /**
      * What one command understands means the same when the others are there: its name is the first of their names. A mistake, the list of
      * commands and the script for completion need all of them.

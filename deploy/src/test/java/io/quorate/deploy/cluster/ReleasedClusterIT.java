@@ -1,135 +1,128 @@
 package io.quorate.deploy.cluster;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.deploy.cluster.ReleasedInterface.Kind;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/**
- * A cluster that agents of commit e4f5f91 have founded and stopped opens with the present ones: what is stored in format 1 is never lost. Its
- * nodes know each other by fixed addresses, so they have a host of their own. Is skipped where root can make none, or without PostgreSQL 15.
- */
+/** Starts the stopped clusters of the released versions with the current agents, and checks that nothing they stored is lost. */
 class ReleasedClusterIT {
-    private static final List<String> NODES = ClusterShape.ofData(3).names();
-    private static final String HOST = "host";
-    private static final Duration COMMAND = Duration.ofMinutes(4);
-    private static final Path PROGRAMS = Path.of("/usr/lib/postgresql/15/bin");
-    /** Where it stood when it was stopped. */
-    private static final String OLD_PLACE = "/var/lib/quorate-released";
+    private static final String ROWS = "SELECT count(*) FROM keep";
+    private static final String RELEASED_BACKUP = "20261227-085800F";
+    private static final List<Integer> HTTP_PORTS = List.of(9841, 9842, 9843);
 
-    private NodeNetwork network;
-    private Path folder;
-    private Path directory;
+    @Test
+    void the_cluster_of_e4f5f91_opens_with_all_its_data() throws IOException {
+        try (ReleasedCluster cluster = ReleasedCluster.unpack("e4f5f91")) {
+            cluster.succeed("up");
 
-    @BeforeEach
-    void unpack() throws IOException {
-        Optional<String> obstacle = Files.isDirectory(PROGRAMS)
-                ? NodeNetwork.obstacle()
-                : Optional.of("there is no PostgreSQL 15 in " + PROGRAMS);
-        // A class that is skipped as a whole is counted nowhere, and its reason shown nowhere.
-        obstacle.ifPresent(why -> System.out.println("ReleasedClusterIT is skipped: " + why));
-        assumeTrue(obstacle.isEmpty());
-        folder = Files.createTempDirectory("quorate").toRealPath();
-        Leftovers.add(folder);
-        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Path archive = Path.of(requireNonNull(ReleasedClusterIT.class.getResource("/released/e4f5f91.tar.xz"))
-                .getPath());
-        succeed(List.of("tar", "xJpf", archive.toString(), "-C", folder.toString()));
-        directory = folder.resolve("quorate-released");
-        for (String node : NODES) {
-            moveHere(directory.resolve(node));
-            DataLife.goesOnIn(directory.resolve(node));
+            assertThat(cluster.succeed("psql", "-Atc", ROWS)).isEqualTo("5000\n");
+            assertThat(cluster.json("history").findValuesAsText("epoch")).startsWith("1", "2");
+            JsonNode settings = cluster.json("settings", "show");
+            assertThat(settings.path("version").asInt()).as(settings.toString()).isEqualTo(1);
+            assertThat(settings.path("slots")).as(settings.toString()).hasSize(1);
+            assertThat(cluster.succeed("clusterctl", "member", "list")).containsPattern("n3 .* 70\\b");
+            cluster.awaitThat(
+                    "the cluster uses the latest format",
+                    () -> cluster.run("clusterctl", "events").stdout().contains("format 6 of the log"));
         }
-        network = NodeNetwork.of(List.of(HOST));
-    }
-
-    /** As somebody does who restores it in another place. */
-    private void moveHere(Path node) throws IOException {
-        try (Stream<Path> files = Files.walk(node.resolve("state"))) {
-            List<Path> texts =
-                    new ArrayList<>(files.filter(Files::isRegularFile).toList());
-            texts.add(node.resolve("quorate-agent.yaml"));
-            for (Path text : texts) {
-                String before = Files.readString(text);
-                if (before.contains(OLD_PLACE)) {
-                    Files.writeString(text, before.replace(OLD_PLACE, directory.toString()));
-                }
-            }
-        }
-    }
-
-    @AfterEach
-    void remove() throws IOException {
-        if (network != null) {
-            run("down", "--purge");
-            network.close();
-            LocalCluster.remove(folder);
-        }
-    }
-
-    private ProgramRun run(String script, String... arguments) {
-        List<String> command =
-                new ArrayList<>(List.of(LocalCluster.SCRIPTS.resolve(script).toString()));
-        command.addAll(List.of(arguments));
-        return ProgramRun.of(environment(), COMMAND, network.on(HOST, command));
-    }
-
-    private Map<String, String> environment() {
-        try {
-            return Map.of(
-                    "HOME", folder.toString(),
-                    "JAVA_HOME", requireNonNull(System.getProperty("java.home")),
-                    "QUORATE_LOCAL_ARCHIVE",
-                            UnpackedPrograms.ofThisRun().programs().toString(),
-                    "QUORATE_LOCAL_DIR", directory.toString());
-        } catch (IOException e) {
-            throw new AssertionError("the programs cannot be unpacked", e);
-        }
-    }
-
-    private static ProgramRun succeed(List<String> command) {
-        ProgramRun run = ProgramRun.of(Map.of(), COMMAND, command);
-        assertThat(run.exitCode()).as(command + ": " + run.output()).isZero();
-        return run;
-    }
-
-    private JsonNode json(String... command) {
-        List<String> arguments = new ArrayList<>(List.of("-o", "json"));
-        arguments.addAll(List.of(command));
-        return run("clusterctl", arguments.toArray(String[]::new)).json();
     }
 
     @Test
-    void what_agents_of_format_1_have_stored_opens_whole() {
-        ProgramRun up = run("up");
-        assertThat(up.exitCode()).as(up.output()).isZero();
+    void the_cluster_of_d5d084c2_opens_keeps_its_interface_and_is_restored_from_its_repository() throws IOException {
+        try (ReleasedCluster cluster = ReleasedCluster.unpack("d5d084c2")) {
+            cluster.succeed("up");
 
-        ProgramRun rows = run("psql", "-Atc", "SELECT count(*) FROM keep");
-        assertThat(rows.stdout()).as(rows.output()).isEqualTo("5000\n");
-        assertThat(json("history").findValuesAsText("epoch")).startsWith("1", "2");
-        JsonNode settings = json("settings", "show");
-        assertThat(settings.path("version").asInt()).as(settings.toString()).isEqualTo(1);
-        assertThat(settings.path("slots")).as(settings.toString()).hasSize(1);
-        assertThat(run("clusterctl", "member", "list").stdout()).containsPattern("n3 .* 70\\b");
-        Waiting.until(
-                "the cluster uses the latest format",
-                Duration.ofSeconds(60),
-                () -> run("clusterctl", "events").stdout().contains("format 6 of the log"),
-                () -> run("clusterctl", "events").output()
-                        + run("clusterctl", "status").output());
+            assertThat(cluster.succeed("psql", "-Atc", ROWS)).isEqualTo("5000\n");
+            assertThat(cluster.succeed("psql", "-Atc", "SHOW work_mem")).isEqualTo("8MB\n");
+            assertThat(cluster.json("history").findValuesAsText("epoch")).startsWith("1", "2", "3");
+            assertThat(cluster.json("settings", "show").path("slots").findValuesAsText("name"))
+                    .containsExactly("backup");
+            assertThat(cluster.json("backup", "list").findValuesAsText("label")).contains(RELEASED_BACKUP);
+
+            // Some metrics exist only after the primary has inspected the repository.
+            cluster.awaitThat(
+                    "the status shows the age of the backup",
+                    () -> cluster.json("status").at("/backups/backup_age_ms").isNumber());
+            Set<String> jsonFields = jsonFields(cluster);
+            assertReleasedMetrics(cluster);
+            assertReleasedRoutes(cluster);
+
+            cluster.succeed("psql", "-c", "DELETE FROM keep");
+            cluster.succeed("clusterctl", "restore", "--to", RELEASED_BACKUP, "--yes");
+            cluster.awaitThat(
+                    "clients see the restored rows",
+                    () -> cluster.run("psql", "-Atc", ROWS).stdout().equals("5000\n"));
+
+            // The fields of a problem appear only while there is one.
+            cluster.succeed("crash", "PRIMARY", "host");
+            cluster.awaitThat("the status reports a problem", () -> {
+                JsonNode status = cluster.json("status");
+                collectFields("status ", status, jsonFields);
+                return !status.path("problems").isEmpty();
+            });
+            assertThat(ReleasedInterface.names(Kind.JSON)).isSubsetOf(jsonFields);
+        }
+    }
+
+    /** Runs each command whose JSON output was released, and returns the fields that it prints. */
+    private static Set<String> jsonFields(ReleasedCluster cluster) {
+        Set<String> fields = new TreeSet<>();
+        ReleasedInterface.names(Kind.JSON).stream()
+                .map(field -> field.substring(0, field.lastIndexOf(' ')))
+                .distinct()
+                .forEach(command -> collectFields(command + " ", cluster.json(command.split(" ", -1)), fields));
+        return fields;
+    }
+
+    /** Collects the paths of all fields in the notation of jq, such as {@code .members[].name}. */
+    private static void collectFields(String path, JsonNode value, Set<String> fields) {
+        if (value.isArray()) {
+            value.forEach(element -> collectFields(path + "[]", element, fields));
+        }
+        value.fieldNames().forEachRemaining(name -> {
+            fields.add(path + "." + name);
+            collectFields(path + "." + name, value.path(name), fields);
+        });
+    }
+
+    private static void assertReleasedMetrics(ReleasedCluster cluster) {
+        List<String> urls =
+                HTTP_PORTS.stream().map(port -> url(port, "/metrics")).toList();
+        Set<String> present = curl(cluster, List.of(), urls)
+                .lines()
+                .map(sample -> sample.split("[{ ]", 2)[0])
+                .collect(Collectors.toSet());
+        assertThat(ReleasedInterface.names(Kind.METRIC)).isSubsetOf(present);
+    }
+
+    private static void assertReleasedRoutes(ReleasedCluster cluster) {
+        List<String> options = List.of("--write-out", "\\nstatus %{http_code} %{url}\\n");
+        List<String> urls = ReleasedInterface.names(Kind.ROUTE).stream()
+                .map(route -> url(HTTP_PORTS.get(0), route))
+                .toList();
+        assertThat(curl(cluster, options, urls).lines().filter(line -> line.startsWith("status ")))
+                .hasSameSizeAs(urls)
+                .allMatch(line -> line.matches("status (200|503) .*"));
+    }
+
+    private static String url(int port, String route) {
+        return "http://127.0.0.1:" + port + route;
+    }
+
+    private static String curl(ReleasedCluster cluster, List<String> options, List<String> urls) {
+        List<String> command = new ArrayList<>(List.of("curl", "--silent", "--show-error", "--max-time", "30"));
+        command.addAll(options);
+        command.addAll(urls);
+        ProgramRun run = cluster.runOnHost(command);
+        assertThat(run.exitCode()).as(run.output()).isZero();
+        return run.stdout();
     }
 }

@@ -12,10 +12,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Agents of the first release are replaced one by one, under a client that writes. Builds that release from its commit. */
+/** Replaces the agents of a released version one by one while a client writes. Each test builds that version from its commit. */
 @Tag("slow")
 class RollingUpgradeIT {
     private static final String FIRST_RELEASE = "e4f5f91";
+    private static final String RELEASE_WITH_BACKUPS = "d5d084c2";
     private static final Duration AGENT = Duration.ofSeconds(60);
     private static final String NEXT_FORMAT = "format 6 of the log";
 
@@ -60,6 +61,39 @@ class RollingUpgradeIT {
                 upgrade.report("agents replaced, then taken over to TLS", load, Duration.ZERO);
             }
             staysAwayWithTheOldRelease(cluster, released, upgrade.primary());
+        }
+    }
+
+    @Test
+    void backups_continue_while_old_and_new_agents_run_side_by_side() throws IOException, SQLException {
+        Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
+        LocalCluster cluster = LocalCluster.foundWith(released, 3);
+        try (BackupRepository repository = new BackupRepository(cluster)) {
+            repository.turnOn();
+            List<String> releasedBackups = repository.labels();
+            Incident upgrade = Incident.in(cluster, figures);
+            try (InsertLoad load = upgrade.load()) {
+                upgrade.awaitRows("rows before", load);
+                cluster.install(UnpackedPrograms.ofThisRun().programs());
+                for (String standby : upgrade.standbys()) {
+                    replaceAgent(cluster, standby);
+                }
+                // The old agent of the primary makes this backup, and a new agent verifies it.
+                repository.backUp();
+                cluster.succeed("clusterctl", "backup", "verify");
+                assertSessions(load, 1);
+
+                cluster.succeed("clusterctl", "switchover", "--yes");
+                upgrade.awaitSuccessor(load);
+                repository.backUp();
+                replaceAgent(cluster, upgrade.primary());
+                assertSessions(load, 2);
+                upgrade.report("agents replaced with backups enabled", load, Duration.ZERO);
+            }
+            repository.awaitArchived();
+            cluster.succeed("clusterctl", "backup", "verify");
+            cluster.succeed("clusterctl", "check", "backup", "archive");
+            assertThat(repository.labels()).containsAll(releasedBackups).hasSizeGreaterThan(releasedBackups.size() + 1);
         }
     }
 

@@ -17,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
 /** The command line of {@code quorate-agent}. Without a command it means {@code run}. */
@@ -95,6 +96,11 @@ public final class AgentCli {
     /** An invitation is much shorter; whoever gives more has given something else. */
     private static String standardInput() throws IOException {
         return new String(System.in.readNBytes(LONGEST_INPUT), StandardCharsets.UTF_8);
+    }
+
+    /** Returns the model of all commands and their options, without running a command. */
+    public CommandSpec commandModel() {
+        return commands.getCommandSpec();
     }
 
     /** Does what the arguments say. Blocks while an agent runs. Returns the exit code of the process. */
