@@ -6,6 +6,7 @@ import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.KnownBackups;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.UpgradeOrder;
@@ -37,7 +38,7 @@ final class NodeOrders implements ServerOrders, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<ActionResult<Void>> upgrade(
+    public CompletableFuture<ActionResult<Findings>> upgrade(
             UpgradeOrder order, boolean isTrial, String requestedBy, Consumer<String> phases) {
         return upgrade.map(run -> run.run(order, isTrial, requestedBy, phases))
                 .orElseGet(() -> ServerOrders.super.upgrade(order, isTrial, requestedBy, phases));

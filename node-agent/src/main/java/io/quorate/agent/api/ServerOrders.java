@@ -2,6 +2,7 @@ package io.quorate.agent.api;
 
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.KnownBackups;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.UpgradeOrder;
@@ -23,7 +24,7 @@ public interface ServerOrders {
      *
      * @param phases is told what begins, in words for people
      */
-    default CompletableFuture<ActionResult<Void>> upgrade(
+    default CompletableFuture<ActionResult<Findings>> upgrade(
             UpgradeOrder order, boolean isTrial, String requestedBy, Consumer<String> phases) {
         return CompletableFuture.completedFuture(ActionResult.failed(NOTHING));
     }

@@ -5,11 +5,15 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.UpgradePreflight;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.UpgradeOrder;
+import io.quorate.agent.upgrade.ReturnTarget;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.util.List;
@@ -45,19 +49,43 @@ final class UpgradeCalls {
                 commands.noteOrder(words(order), name);
             }
             CompletableFuture<Void> unused = orders.upgrade(order, request.getDryRun(), name, caller::tell)
-                    .thenAccept(result -> caller.end(self, result));
+                    .thenAccept(result -> {
+                        if (!request.getDryRun() && result instanceof ActionResult.Done<Findings> done) {
+                            done.value().warnings().stream()
+                                    .filter(Findings.Warning::isSevere)
+                                    .forEach(warning -> commands.noteOrder("warning: " + warning.text(), name));
+                        }
+                        caller.end(self, result, lastMessage(result));
+                    });
         } catch (RuntimeException e) {
             Answers.fail(caller.observer(), "UpgradeServer", e);
         }
+    }
+
+    private static UpgradeProgress.Builder lastMessage(ActionResult<Findings> result) {
+        UpgradeProgress.Builder last = UpgradeProgress.newBuilder().setWarningsChecked(true);
+        if (result instanceof ActionResult.Done<Findings> done) {
+            done.value().warnings().forEach(warning -> last.addWarnings(warning.text()));
+            done.value()
+                    .returnsTo()
+                    .ifPresent(data -> last.setReturnsTo(RetainedData.newBuilder()
+                            .setPath(data.path().toString())
+                            .setSystemIdentifier(data.system())
+                            .setVersion(data.version())
+                            .setPresentVersion(data.presentVersion())
+                            .setStoppedAtMs(data.stoppedAt().toEpochMilli())));
+        }
+        return last;
     }
 
     private static String words(UpgradeOrder order) {
         if (order.restore().isPresent()) {
             return "restores " + order.restore().get();
         }
-        return order.backTo().isPresent()
-                ? "takes PostgreSQL back to the data of before the last upgrade"
-                : "upgrades PostgreSQL to " + order.release();
+        if (order.backTo().isPresent()) {
+            return order.isUndo() ? "undoes a restore" : "returns to the data that the last replacement retained";
+        }
+        return "upgrades PostgreSQL to " + order.release();
     }
 
     private static UpgradeOrder restore(String wish, ClusterView view) {
@@ -73,24 +101,42 @@ final class UpgradeCalls {
     }
 
     private UpgradeOrder order(UpgradeServerRequest request, ClusterView view) {
+        if (request.getUndoRestore()
+                && (request.getBack()
+                        || request.getRelease() != 0
+                        || !request.getRestore().isEmpty())) {
+            throw Refusals.invalid("undo_restore cannot be combined with back, release or restore");
+        }
         if (!request.getRestore().isEmpty()) {
             return restore(request.getRestore(), view);
         }
-        if (!request.getBack()) {
-            if (request.getRelease() < 1) {
-                throw Refusals.invalid(
-                        "release is " + request.getRelease() + ": expected one of PostgreSQL's, such as 18");
-            }
-            return new UpgradeOrder(request.getRelease(), request.getLink(), Optional.empty());
+        if (request.getBack() || request.getUndoRestore()) {
+            return toRetained(request, view);
         }
-        DatabaseReplacement last = view.state()
-                .lastReplacement()
-                .orElseThrow(
-                        () -> Refusals.refused("this cluster has not been upgraded: there is nothing to go back to"));
-        if (!last.holder().equals(self) && view.primary().equals(Optional.of(self))) {
-            throw Refusals.refused("the data of before the upgrade are on " + last.holder()
-                    + ": 'clusterctl switchover --to " + last.holder() + "' first");
+        if (request.getRelease() < 1) {
+            throw Refusals.invalid("release is " + request.getRelease() + ": expected one of PostgreSQL's, such as 18");
         }
-        return new UpgradeOrder(0, false, Optional.of(last.before()));
+        return UpgradeOrder.toVersion(request.getRelease(), request.getLink(), request.getShowsWarnings());
+    }
+
+    private UpgradeOrder toRetained(UpgradeServerRequest request, ClusterView view) {
+        DatabaseReplacement replacement = request.getUndoRestore()
+                ? ReturnTarget.ofUndo(view.state().replacements())
+                        .orElseThrow(() -> Refusals.refused("there is no restore to undo: "
+                                + (view.state().replacements().isEmpty()
+                                        ? "the data of this cluster have never been replaced"
+                                        : "the cluster has already returned to its earliest retained data")))
+                : view.state()
+                        .lastReplacement()
+                        .orElseThrow(() ->
+                                Refusals.refused("this cluster has not been upgraded: there is nothing to go back to"));
+        if (request.getExpectedSystem() != 0 && request.getExpectedSystem() != replacement.before()) {
+            throw Refusals.refused("the data of the cluster were replaced after the check: run the command again");
+        }
+        if (!replacement.holder().equals(self) && view.primary().equals(Optional.of(self))) {
+            throw Refusals.refused("the retained data are on " + replacement.holder() + ": 'clusterctl switchover --to "
+                    + replacement.holder() + "' first");
+        }
+        return UpgradeOrder.toRetained(replacement.before(), request.getUndoRestore(), request.getShowsWarnings());
     }
 }

@@ -17,7 +17,12 @@ record UpgradeStream(ServerCallStreamObserver<UpgradeProgress> observer) {
         }
     }
 
-    synchronized void end(NodeId self, ActionResult<?> result) {
+    void end(NodeId self, ActionResult<?> result) {
+        end(self, result, UpgradeProgress.newBuilder());
+    }
+
+    /** @param last the contents of the last message, which is sent only after a success */
+    synchronized void end(NodeId self, ActionResult<?> result, UpgradeProgress.Builder last) {
         if (observer.isCancelled()) {
             return;
         }
@@ -25,7 +30,7 @@ record UpgradeStream(ServerCallStreamObserver<UpgradeProgress> observer) {
             observer.onError(Refusals.refused(self + ": " + failed.reason()));
             return;
         }
-        observer.onNext(UpgradeProgress.newBuilder().setFinished(true).build());
+        observer.onNext(last.setFinished(true).build());
         observer.onCompleted();
     }
 }

@@ -22,7 +22,7 @@ public final class Eligibility {
     private static final String REFUSING = "refuses its agent: it could not be promoted";
     private static final String UNFINISHED = "has an unfinished clone or rewind";
     private static final String FOREIGN = "holds the data of another cluster";
-    private static final String FORMER = "holds the data of before an upgrade";
+    private static final String FORMER = "holds data that the cluster has replaced";
     private static final String BROUGHT = "holds data that are not the cluster's";
 
     private Eligibility() {}

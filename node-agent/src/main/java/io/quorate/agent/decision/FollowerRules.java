@@ -19,13 +19,13 @@ final class FollowerRules {
                     NodeAction.WAIT),
             new NodeRule(
                     "N62",
-                    "this node has the data of before an upgrade, and a primary is up: clone it",
+                    "this node has data that the cluster has replaced, and a primary is up: clone it",
                     facts ->
                             facts.identity() == Identity.FORMER && facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED),
                     NodeAction.CLONE),
             new NodeRule(
                     "N63",
-                    "this node has the data of before an upgrade, and no primary to clone yet: wait",
+                    "this node has data that the cluster has replaced, and no primary to clone yet: wait",
                     facts -> facts.identity() == Identity.FORMER,
                     NodeAction.WAIT),
             new NodeRule(

@@ -21,7 +21,7 @@ public final class NodeFactsText {
         say(words, facts.guard() == Guard.DEAD, "no guard is alive");
         say(words, facts.work() == Work.BACKING_OFF, "the last operation failed a moment ago");
         say(words, facts.identity() == Identity.FOREIGN, "the data is another cluster's");
-        say(words, facts.identity() == Identity.FORMER, "the data is that of before an upgrade");
+        say(words, facts.identity() == Identity.FORMER, "the cluster has replaced these data");
         say(words, facts.server() == Server.STANDBY, receiver(facts));
         for (Fact fact : EnumSet.complementOf(EnumSet.of(Fact.LOG_DEAD))) {
             say(words, facts.is(fact), fact.words());

@@ -36,7 +36,7 @@ final class Discretion {
             "has its replay paused: promoting it would stop the server",
             "refuses its agent: it could not be promoted",
             "has an unfinished clone or rewind",
-            "holds (the data of another cluster|the data of before an upgrade|data that are not the cluster's)",
+            "holds (the data of another cluster|the data of before an upgrade|data that the cluster has replaced|data that are not the cluster's)",
             "its guard (could not be tried|has not been tried yet|needs up to \\d+ ms to end PostgreSQL)",
             "its WAL is on timeline \\d+, which no promotion of this cluster has opened",
             "its WAL ends at [0-9A-F/]+ of timeline \\d+, where that of " + NAME + " never was",

@@ -2,7 +2,6 @@ package io.quorate.agent.postgres;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -12,12 +11,12 @@ import java.util.function.Consumer;
  */
 public interface MajorUpgrade {
     /**
-     * What speaks against it on this node, with the remedies; empty when it can begin. The server runs, and goes on.
+     * What speaks against it on this node, and what will not work as before, with the remedies. The server runs, and goes on.
      *
      * @param isTrial nothing is left of it afterwards; otherwise {@link #make} follows
      * @param phases is told how far it is, in words for people
      */
-    ActionResult<List<String>> prepare(UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit);
+    ActionResult<Findings> prepare(UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit);
 
     /**
      * While the primary's server is down, after a shutdown in order. When it fails, the next start uses the old data.

@@ -9,13 +9,36 @@ import java.util.Optional;
  * @param isLinked the new data share their files with the old ones: that is quick and needs no room, and there is no way back
  * @param backTo the database system that the data had before an upgrade, unsigned: it is used again as it was left
  * @param restore a state of before, out of a backup
+ * @param isUndo with {@code backTo}: the operator asked to undo a restore, so the order must not undo an upgrade
+ * @param showsWarnings the client displays warnings. Otherwise a severe warning is a reason to refuse
  */
-public record UpgradeOrder(int release, boolean isLinked, Optional<Long> backTo, Optional<RestorePoint> restore) {
-    public UpgradeOrder(int release, boolean isLinked, Optional<Long> backTo) {
-        this(release, isLinked, backTo, Optional.empty());
+public record UpgradeOrder(
+        int release,
+        boolean isLinked,
+        Optional<Long> backTo,
+        Optional<RestorePoint> restore,
+        boolean isUndo,
+        boolean showsWarnings) {
+    public static UpgradeOrder toVersion(int release, boolean isLinked, boolean showsWarnings) {
+        return new UpgradeOrder(release, isLinked, Optional.empty(), Optional.empty(), false, showsWarnings);
+    }
+
+    public static UpgradeOrder toRetained(long system, boolean isUndo, boolean showsWarnings) {
+        return new UpgradeOrder(0, false, Optional.of(system), Optional.empty(), isUndo, showsWarnings);
     }
 
     public static UpgradeOrder toRestore(RestorePoint point) {
-        return new UpgradeOrder(0, false, Optional.empty(), Optional.of(point));
+        return new UpgradeOrder(0, false, Optional.empty(), Optional.of(point), false, false);
+    }
+
+    /** Returns the name of the operation in messages. */
+    public String operation() {
+        if (restore.isPresent()) {
+            return "restore";
+        }
+        if (backTo.isPresent()) {
+            return isUndo ? "undo" : "return to the retained data";
+        }
+        return "upgrade";
     }
 }

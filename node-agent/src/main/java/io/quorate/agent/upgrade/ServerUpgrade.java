@@ -1,6 +1,7 @@
 package io.quorate.agent.upgrade;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.MajorUpgrade.NewSystem;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
@@ -12,6 +13,7 @@ import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +29,11 @@ import org.slf4j.LoggerFactory;
  * release. One entry of the log makes the new data the cluster's: whatever ends before it leaves the old ones in use, by the next start.
  */
 public final class ServerUpgrade implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ServerUpgrade.class);
+    /** Not named after this class: the log prints the name, also during a restore. */
+    private static final Logger LOG = LoggerFactory.getLogger("io.quorate.agent.upgrade.DataReplacement");
+
+    /** A refusal travels in a gRPC trailer, which is limited to 8 kB. */
+    private static final int LONGEST_REFUSAL = 5000;
 
     /** Limits the time in which neither the programs nor their temporary servers do any work. So does {@link #CHECK}. */
     private static final Duration LONGEST_STALL = Duration.ofHours(2);
@@ -55,7 +61,7 @@ public final class ServerUpgrade implements AutoCloseable {
         this.restart = restart;
         this.replacing = new Replacing(log, proposals);
         this.thread = Executors.newSingleThreadExecutor(task -> {
-            Thread named = new Thread(task, "server-upgrade");
+            Thread named = new Thread(task, "data-replacement");
             named.setDaemon(true);
             return named;
         });
@@ -68,17 +74,17 @@ public final class ServerUpgrade implements AutoCloseable {
      * @param phases is told what begins, in words for people
      * @return fails with all that speaks against it, or with what went wrong; then the old data are in use
      */
-    public CompletableFuture<ActionResult<Void>> run(
+    public CompletableFuture<ActionResult<Findings>> run(
             UpgradeOrder order, boolean isTrial, String requestedBy, Consumer<String> phases) {
         if (!isUnderWay.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(
-                    ActionResult.failed("an upgrade or a restore, or its check, is under way already"));
+                    ActionResult.failed("another replacement of the data, or its check, is under way already"));
         }
         return CompletableFuture.supplyAsync(() -> run(new Asked(order, requestedBy, phases), isTrial), thread)
                 .handle((result, bug) -> {
                     isUnderWay.set(false);
                     if (bug != null) {
-                        LOG.atError().setCause(bug).log("an upgrade ended in an exception");
+                        LOG.atError().setCause(bug).log("the {} ended in an exception", order.operation());
                         return ActionResult.failed("internal error: " + bug);
                     }
                     return result;
@@ -87,19 +93,55 @@ public final class ServerUpgrade implements AutoCloseable {
 
     private record Asked(UpgradeOrder order, String requestedBy, Consumer<String> phases) {}
 
-    private ActionResult<Void> run(Asked asked, boolean isTrial) {
+    private ActionResult<Findings> run(Asked asked, boolean isTrial) {
         asked.phases().accept("checking " + self);
         boolean isLong = asked.order().restore().isPresent() && !isTrial;
-        ActionResult<List<String>> prepared =
+        ActionResult<Findings> prepared =
                 server.prepare(asked.order(), isTrial, asked.phases(), isLong ? LONGEST_STALL : CHECK);
-        if (prepared instanceof ActionResult.Failed<List<String>> failed) {
+        if (prepared instanceof ActionResult.Failed<Findings> failed) {
             return ActionResult.failed(failed.reason());
         }
-        List<String> obstacles = ((ActionResult.Done<List<String>>) prepared).value();
+        Findings findings = ((ActionResult.Done<Findings>) prepared).value();
+        List<String> obstacles = obstacles(findings, asked.order());
         if (!obstacles.isEmpty()) {
-            return ActionResult.failed(String.join("; ", obstacles));
+            return ActionResult.failed(refusal(obstacles));
         }
-        return isTrial ? ActionResult.done() : change(asked);
+        if (isTrial) {
+            return prepared;
+        }
+        if (!asked.order().showsWarnings()) {
+            // Such a client prints phases, and nothing else.
+            findings.warnings().forEach(warning -> asked.phases().accept("warning: " + warning.text()));
+        }
+        for (Findings.Warning warning : findings.warnings()) {
+            LOG.atWarn()
+                    .addKeyValue("node", self)
+                    .addKeyValue("operation", asked.order().operation())
+                    .log(warning.text());
+        }
+        return change(asked) instanceof ActionResult.Failed<Void> failed
+                ? ActionResult.failed(failed.reason())
+                : prepared;
+    }
+
+    /** An earlier client shows only obstacles before it asks for confirmation, so it must not get past a severe warning. */
+    private static List<String> obstacles(Findings findings, UpgradeOrder order) {
+        List<String> obstacles = new ArrayList<>(findings.obstacles());
+        findings.warnings().stream()
+                .filter(warning -> warning.isSevere() && !order.showsWarnings())
+                .forEach(warning -> obstacles.add(
+                        warning.text() + " (the current version of clusterctl lets you proceed after this warning)"));
+        return obstacles;
+    }
+
+    private static String refusal(List<String> obstacles) {
+        StringBuilder text = new StringBuilder(obstacles.get(0));
+        int shown = 1;
+        while (shown < obstacles.size() && text.length() + obstacles.get(shown).length() < LONGEST_REFUSAL) {
+            text.append("; ").append(obstacles.get(shown));
+            shown++;
+        }
+        return text + (shown < obstacles.size() ? "; and " + (obstacles.size() - shown) + " more obstacles" : "");
     }
 
     private ActionResult<Void> change(Asked asked) {
@@ -135,7 +177,7 @@ public final class ServerUpgrade implements AutoCloseable {
                 self, epoch, system.before(), system.after(), system.release(), asked.requestedBy()));
         if (end instanceof Replacing.End.Refused refused) {
             if (server.giveUp() instanceof ActionResult.Failed<Void> failed) {
-                LOG.atWarn().addKeyValue("node", self).log("the upgrade is not given up yet: {}", failed.reason());
+                LOG.atWarn().addKeyValue("node", self).log("could not abandon the new data yet: {}", failed.reason());
             }
             return Optional.of("the cluster has refused the new data: " + refused.reason());
         }
@@ -160,7 +202,7 @@ public final class ServerUpgrade implements AutoCloseable {
 
     private static void tell(Asked asked, Consumer<String> operation, String phase) {
         asked.phases().accept(phase);
-        operation.accept("upgrade: " + phase);
+        operation.accept(asked.order().operation() + ": " + phase);
     }
 
     /** What is under way goes on: the loop ends it. */

@@ -145,7 +145,7 @@ function epochs(now, uptime) {
     element('p', epoch.reason),
     element('p', toned(...loss(epoch))),
     epoch.replaced_by !== undefined
-      && element('p', toned('warn', `Later the data were replaced by an upgrade or a restore, asked by ${epoch.replaced_by}`)));
+      && element('p', toned('warn', `Later the data were replaced at the request of ${epoch.replaced_by}`)));
   return now.epochs.length > 0 && [heading('Epochs', now), element('ol', now.epochs.map(item))];
 }
 

@@ -8,6 +8,7 @@ import static io.quorate.consensus.model.ClusterStates.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.UpgradeOrder;
@@ -15,6 +16,7 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ServerUpgradeTest {
-    private static final UpgradeOrder ORDER = new UpgradeOrder(18, false, Optional.empty());
+    private static final UpgradeOrder ORDER = UpgradeOrder.toVersion(18, false, true);
     private static final long NEXT_SYSTEM = 77;
 
     private final StateLog log = new StateLog(quorum(healthy())
@@ -46,7 +48,7 @@ class ServerUpgradeTest {
         return CompletableFuture.completedFuture(ActionResult.done(List.of()));
     }
 
-    private ActionResult<Void> run(boolean isTrial) {
+    private ActionResult<Findings> run(boolean isTrial) {
         return upgrade.run(ORDER, isTrial, "anna", phases::add).join();
     }
 
@@ -68,6 +70,33 @@ class ServerUpgradeTest {
         assertThat(reason(run(false))).isEqualTo("there is no room");
 
         assertThat(server.done).containsExactly("prepare", "prepare");
+    }
+
+    @Test
+    void a_client_that_shows_no_warnings_gets_them_as_phases() {
+        server.warnings = List.of(new Findings.Warning("run ANALYZE", false));
+
+        assertThat(upgrade.run(UpgradeOrder.toVersion(18, false, false), false, "anna", phases::add)
+                        .join())
+                .isInstanceOf(ActionResult.Done.class);
+        assertThat(phases).contains("warning: run ANALYZE");
+    }
+
+    @Test
+    void a_severe_warning_refuses_only_a_client_that_would_not_show_it() {
+        server.warnings = List.of(new Findings.Warning("changes will be lost", true));
+
+        assertThat(run(true)).isInstanceOf(ActionResult.Done.class);
+        assertThat(reason(upgrade.run(UpgradeOrder.toVersion(18, false, false), true, "anna", phases::add)
+                        .join()))
+                .startsWith("changes will be lost");
+    }
+
+    @Test
+    void a_refusal_with_very_many_obstacles_fits_into_a_reply() {
+        server.obstacles = Collections.nCopies(500, "x".repeat(98));
+
+        assertThat(reason(run(true))).hasSizeLessThan(5100).endsWith("; and 450 more obstacles");
     }
 
     @Test
@@ -98,23 +127,24 @@ class ServerUpgradeTest {
         assertThat(log.applied().state().replacements()).hasSize(1);
     }
 
-    private static String reason(ActionResult<Void> result) {
-        return ((ActionResult.Failed<Void>) result).reason();
+    private static String reason(ActionResult<Findings> result) {
+        return ((ActionResult.Failed<Findings>) result).reason();
     }
 
     /** Says what it is told to, and notes what it is asked. */
     private static final class Server implements MajorUpgrade {
         private final List<String> done = new ArrayList<>();
         private List<String> obstacles = List.of();
+        private List<Findings.Warning> warnings = List.of();
         private Runnable whileMaking = () -> {};
         private ActionResult<NewSystem> made =
                 ActionResult.done(new NewSystem(SYSTEM_IDENTIFIER, NEXT_SYSTEM, 18, Optional.empty()));
 
         @Override
-        public ActionResult<List<String>> prepare(
+        public ActionResult<Findings> prepare(
                 UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit) {
             done.add("prepare");
-            return ActionResult.done(obstacles);
+            return ActionResult.done(new Findings(obstacles, warnings, Optional.empty()));
         }
 
         @Override

@@ -86,7 +86,7 @@ final class MemberProblems {
             return when(
                     true,
                     member,
-                    "has the data of before an upgrade of PostgreSQL",
+                    "has data that the cluster has replaced",
                     "wait: it clones the primary, as soon as there is one");
         }
         return when(

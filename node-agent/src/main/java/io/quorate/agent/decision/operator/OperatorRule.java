@@ -17,7 +17,7 @@ public enum OperatorRule {
     RELEASE("O08", "a release of the cluster", "needs a primary that has every write, and nobody who is joining"),
     UPGRADE(
             "O09",
-            "another major release of PostgreSQL",
+            "a restore or a change of the major version",
             "needs a primary that has every write, and agents that all know how");
 
     private static final Conditions<Object> STATE = Conditions.of(

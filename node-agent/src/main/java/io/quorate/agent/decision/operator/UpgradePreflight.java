@@ -10,13 +10,15 @@ import java.util.List;
 /** Rule O09: whether the cluster's data can go on in another major release of PostgreSQL now. */
 public final class UpgradePreflight {
     private static final Conditions<ClusterView> CLUSTER = ClusterConditions.ANY_CHANGE
-            .and(Condition.single(
-                    "every agent knows that a database can be replaced",
-                    view -> when(
-                            view.state().formatVersion() < ClusterCommand.REPLACEMENT_FORMAT,
-                            "the cluster uses format " + view.state().formatVersion() + " of its log, and this needs "
-                                    + ClusterCommand.REPLACEMENT_FORMAT
-                                    + ": upgrade the agents that 'clusterctl status' names first")))
+            .and(
+                    Condition.single(
+                            "every agent knows that a database can be replaced",
+                            view -> when(
+                                    view.state().formatVersion() < ClusterCommand.REPLACEMENT_FORMAT,
+                                    "the cluster uses format " + view.state().formatVersion()
+                                            + " of its log, and this needs "
+                                            + ClusterCommand.REPLACEMENT_FORMAT
+                                            + ": first install the current version of Quorate on the nodes that 'clusterctl status' names")))
             .and(Condition.single(
                     "there is a primary that has every write: it answers, and its epoch is established",
                     view -> when(
@@ -27,7 +29,8 @@ public final class UpgradePreflight {
     private static final Conditions<Server> NODE = Conditions.of(Condition.single(
             "the node is the primary, unless it is only asked what speaks against it",
             server -> when(
-                    !server.isHolder(), server.node() + " is not the primary: only the primary's data are upgraded")));
+                    !server.isHolder(),
+                    server.node() + " is not the primary: only the primary's data can be replaced")));
 
     static final List<Conditions<?>> CONDITIONS = List.of(CLUSTER, NODE);
 

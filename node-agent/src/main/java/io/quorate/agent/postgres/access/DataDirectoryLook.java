@@ -26,8 +26,8 @@ public final class DataDirectoryLook {
             return DataDirectory.UNFINISHED;
         }
         if (isEmpty(files.data())) {
-            // An upgrade was broken off: the next start puts those data there that the log names.
-            return Files.exists(files.beforeUpgrade()) ? DataDirectory.PRESENT : DataDirectory.EMPTY;
+            // An upgrade or a restore was broken off: the next start puts those data there that the log names.
+            return Staging.displaced(files).isPresent() ? DataDirectory.PRESENT : DataDirectory.EMPTY;
         }
         boolean isWhole = isThere(files.data().resolve("PG_VERSION")) && isThere(files.control());
         return isWhole ? DataDirectory.PRESENT : DataDirectory.UNFINISHED;

@@ -183,7 +183,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             own.take();
             endLeftOverOnce(limit);
             boolean mayBeRecorded = isHolder; // before the identifier: belongTo writes them the other way round
-            new UpgradePlaces(on).settle(own.clusters(), mayBeRecorded);
+            UpgradePlaces.settleAll(on, own.clusters(), mayBeRecorded);
             return new ServerStart(on).run(limit);
         });
     }

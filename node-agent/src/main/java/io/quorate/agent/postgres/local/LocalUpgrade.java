@@ -1,11 +1,13 @@
 package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.Problems;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.rejoin.UpgradeCheck;
@@ -35,26 +37,26 @@ final class LocalUpgrade implements MajorUpgrade {
     }
 
     @Override
-    public ActionResult<List<String>> prepare(
+    public ActionResult<Findings> prepare(
             UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit) {
-        return whileWorking("check the " + name(order), name(order) + " check", limit, deadline -> {
-            List<String> obstacles = new UpgradeCheck(on, order).obstacles(deadline);
-            if (!obstacles.isEmpty() || !isPrimary()) {
-                return obstacles;
+        return whileWorking("check the " + order.operation(), order.operation() + " check", limit, deadline -> {
+            Findings findings = new UpgradeCheck(on, order).findings(deadline);
+            if (!findings.obstacles().isEmpty() || !isPrimary()) {
+                return findings;
             }
             UpgradeRun run = new UpgradeRun(on, order);
             List<String> refusals = run.prepare(isTrial, phases, deadline);
             if (isTrial || !refusals.isEmpty()) {
                 run.discard();
             }
-            return refusals;
+            return new Findings(refusals, findings.warnings(), findings.returnsTo());
         });
     }
 
     /** pg_upgrade and a restore mostly wait for temporary servers, which are not their descendants, so those are measured too. */
     private <T> ActionResult<T> whileWorking(String operation, String shownAs, Duration stall, Attempts.Step<T> step) {
-        List<ServerProcesses> servers = Stream.of(
-                        on.files().upgrading(), on.files().beforeUpgrade())
+        List<ServerProcesses> servers = Stream.of(Staging.values())
+                .flatMap(staging -> Stream.of(staging.incoming(on.files()), staging.outgoing(on.files())))
                 .<ServerProcesses>map(DataDirectoryProcesses::new)
                 .toList();
         ProcessWork work = new ProcessWork(
@@ -68,10 +70,6 @@ final class LocalUpgrade implements MajorUpgrade {
         }
     }
 
-    private static String name(UpgradeOrder order) {
-        return order.restore().isPresent() ? "restore" : "upgrade";
-    }
-
     private boolean isPrimary() throws SQLException {
         try (ServerSession session = on.sessions().open(Deadline.in(CONNECT))) {
             return !session.isTrue("SELECT pg_is_in_recovery()");
@@ -80,11 +78,12 @@ final class LocalUpgrade implements MajorUpgrade {
 
     @Override
     public ActionResult<NewSystem> make(UpgradeOrder order, Duration limit) {
-        return whileWorking(name(order), name(order), limit, deadline -> new UpgradeRun(on, order).make(deadline));
+        return whileWorking(
+                order.operation(), order.operation(), limit, deadline -> new UpgradeRun(on, order).make(deadline));
     }
 
     @Override
     public ActionResult<Void> giveUp() {
-        return server.attemptVoid("give the upgrade up", SHORT, deadline -> new UpgradePlaces(on).giveUp());
+        return server.attemptVoid("abandon the new data", SHORT, deadline -> UpgradePlaces.giveUpAll(on));
     }
 }

@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ReleaseRecord;
+import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.ServerEnd;
 import io.quorate.agent.postgres.slots.SlotFiles;
@@ -199,12 +200,10 @@ public final class ReleaseData {
 
     private void requireData() throws OperationFailed {
         if (DataDirectoryLook.majorVersion(on.files().data()).isEmpty()) {
-            throw new OperationFailed(
-                    Files.exists(on.files().beforeUpgrade())
-                            ? "an upgrade was broken off, and has left the data in "
-                                    + on.files().beforeUpgrade()
-                                    + ": start the agent once, which puts them in their place"
-                            : on.files().data() + " is no data directory of PostgreSQL: it has no PG_VERSION");
+            throw new OperationFailed(Staging.displaced(on.files())
+                    .map(place -> "a replacement of the data was interrupted, and has left them in " + place
+                            + ": start the agent once, which puts them in their place")
+                    .orElse(on.files().data() + " is no data directory of PostgreSQL: it has no PG_VERSION"));
         }
     }
 

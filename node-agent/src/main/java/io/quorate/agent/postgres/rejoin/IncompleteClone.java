@@ -47,7 +47,7 @@ public final class IncompleteClone {
                     .toList()) {
                 Path directory = Path.of(line);
                 if (CloneLayout.isNameOfClone(directory) && !inUse.contains(directory) && Files.exists(directory)) {
-                    KeptAside.remove(directory);
+                    new RetainedDirectories(on.files()).removeUnlessOwned(directory);
                 }
             }
             on.writer().delete(list);

@@ -36,6 +36,7 @@ public final class KeptReport {
         try {
             problems.note(WAL, wal());
             problems.note(DIRECTORIES, directories());
+            problems.report(DIRECTORIES, shared());
             problems.report(WAL, List.of());
         } catch (IOException e) {
             problems.report(
@@ -95,13 +96,29 @@ public final class KeptReport {
                 + "; the agent never deletes one: remove what nobody needs any more");
     }
 
+    /** A standby replays CREATE TABLESPACE into a directory that exists already, and the agent cannot prevent that. */
+    private List<String> shared() throws IOException {
+        return new RetainedDirectories(files)
+                .sharedWith(files.data()).stream()
+                        .map(
+                                other -> "a tablespace shares " + other.path() + " with the retained data in "
+                                        + other.owner()
+                                        + ", so either may be damaged: rebuild this node as a standby with 'clusterctl reinit', then remove both")
+                        .toList();
+    }
+
     /** With what belongs to it elsewhere, which who removes it has to remove as well. */
     private String place(Path directory) throws IOException {
-        Collection<Path> used = LinkedDirectories.of(files.data());
-        List<String> elsewhere = LinkedDirectories.of(directory).stream()
-                .filter(each -> !used.contains(each))
-                .map(each -> without(each, used))
-                .toList();
+        Collection<Path> used = new RetainedDirectories(files)
+                .ownedByOthersThan(directory).stream()
+                        .map(RetainedDirectories.Owned::path)
+                        .toList();
+        List<String> elsewhere = new ArrayList<>();
+        for (Path each : LinkedDirectories.of(directory)) {
+            if (!used.contains(each.toRealPath())) {
+                elsewhere.add(without(each.toRealPath(), used));
+            }
+        }
         return directory + (elsewhere.isEmpty() ? "" : " (with " + String.join(", ", elsewhere) + ")");
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.ServerFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -12,8 +13,6 @@ import java.util.List;
 /** What belongs to a data directory and lies elsewhere, behind its links: the WAL, and tablespaces. */
 final class LinkedDirectories {
     private static final String TABLESPACES = "pg_tblspc";
-    /** Of each major version one in a tablespace's place (manual, section 70.1). */
-    private static final String OF_VERSION = "PG_*";
 
     private LinkedDirectories() {}
 
@@ -35,12 +34,31 @@ final class LinkedDirectories {
     static List<Path> of(Path data) throws IOException {
         List<Path> all = new ArrayList<>();
         addTarget(data.resolve(ServerFiles.WAL), all);
-        for (Path link : entries(data.resolve(TABLESPACES), "*")) {
+        for (Path link : tablespaceLinks(data)) {
             if (Files.isSymbolicLink(link)) {
-                all.addAll(entries(target(link), OF_VERSION));
+                all.addAll(inTablespace(data, link));
             }
         }
         return all;
+    }
+
+    static List<Path> tablespaceLinks(Path data) throws IOException {
+        return entries(data.resolve(TABLESPACES), "*");
+    }
+
+    /**
+     * Returns the directory that these data have in the location of a tablespace, if it exists. Each major version has its own there (manual,
+     * section 70.1). Data of an unknown version are taken to own all of them.
+     */
+    static List<Path> inTablespace(Path data, Path link) throws IOException {
+        String version =
+                DataDirectoryLook.majorVersion(data).map(number -> number + "_").orElse("");
+        return entries(destination(link), "PG_" + version + "*");
+    }
+
+    /** Returns the target of a link, or the path itself if it is no link. */
+    static Path destination(Path path) throws IOException {
+        return Files.isSymbolicLink(path) ? target(path) : path;
     }
 
     /**

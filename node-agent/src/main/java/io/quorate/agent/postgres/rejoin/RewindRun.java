@@ -32,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -147,10 +148,12 @@ public final class RewindRun {
         }
     }
 
-    /** pg_rewind removes whatever else it finds in their locations. */
+    /** pg_rewind removes whatever else it finds in their locations, and in that of a linked pg_wal. */
     private void requireOwnTablespaces() throws IOException, OperationFailed {
         int release = DataDirectoryLook.majorVersion(on.files().data()).orElse(0);
-        List<Path> others = LinkedDirectories.ofOthers(on.files().data(), release);
+        List<Path> others =
+                new ArrayList<>(LinkedDirectories.ofOthers(on.files().data(), release));
+        new RetainedDirectories(on.files()).belowLinksOfPresent().ifPresent(owned -> others.add(owned.path()));
         if (!others.isEmpty()) {
             throw new CloneRequired("pg_rewind would remove " + others.get(0)
                     + ", which belongs to data that were kept. This node will be cloned");

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.UpgradeOrder;
@@ -8,6 +9,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsTrial;
 import io.quorate.agent.postgres.restore.RestoredData;
@@ -38,32 +40,40 @@ public final class UpgradeCheck {
         this.order = order;
     }
 
-    /** Sentences; empty when nothing speaks against it. */
-    public List<String> obstacles(Deadline deadline)
+    public Findings findings(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         new DirectoryPlaces(on).requireRenamable();
-        if (order.backTo().isPresent()) {
-            return isStandby(deadline)
-                    ? List.of()
-                    : backObstacles(order.backTo().get(), deadline);
-        }
         if (order.restore().isPresent()) {
             return isStandby(deadline)
-                    ? List.of()
-                    : restoreObstacles(order.restore().get(), deadline);
+                    ? Findings.NONE
+                    : Findings.of(restoreObstacles(order.restore().get(), deadline));
         }
         int present = DataDirectoryLook.majorVersion(on.files().data())
                 .orElseThrow(() -> new OperationFailed(
                         "there is no data directory in " + on.files().data()));
+        if (order.backTo().isPresent()) {
+            ReturnCheck check = new ReturnCheck(on, order, present);
+            return isStandby(deadline) ? check.ofStandby(deadline) : check.ofPrimary(deadline);
+        }
+        return Findings.of(upgradeObstacles(present, deadline));
+    }
+
+    /** Adds the remedy to the complaints of another version of PostgreSQL about the configuration. */
+    static List<String> settingObstacles(List<String> complaints, int version) {
+        return complaints.stream()
+                .map(problem -> "PostgreSQL " + version + " does not take the settings: " + problem
+                        + " ('clusterctl settings set --reset NAME', ALTER SYSTEM RESET, or this node's own file)")
+                .toList();
+    }
+
+    private List<String> upgradeObstacles(int present, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
         if (order.release() <= present) {
             return List.of("the data are of PostgreSQL " + present + " already: expected a later release than that");
         }
         PostgresPrograms later = on.programs().ofRelease(order.release(), deadline);
-        List<String> found = new ArrayList<>();
-        new SettingsTrial(on)
-                .problemsWith(later, order.release(), deadline)
-                .forEach(problem -> found.add("PostgreSQL " + order.release() + " does not take the settings: "
-                        + problem + " ('clusterctl settings set --reset NAME', or this node's own file)"));
+        List<String> found = new ArrayList<>(settingObstacles(
+                new SettingsTrial(on).problemsWith(later, order.release(), deadline), order.release()));
         try (ServerSession session = on.sessions().open(deadline.atMost(COUNTING))) {
             boolean isStandby = session.isTrue("SELECT pg_is_in_recovery()");
             found.addAll(isStandby ? List.of() : slots(session));
@@ -79,23 +89,12 @@ public final class UpgradeCheck {
         }
     }
 
-    private List<String> backObstacles(long system, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        Optional<Path> kept = new UpgradePlaces(on).kept(system);
-        if (kept.isEmpty()) {
-            return List.of("the data of before the upgrade are not beside "
-                    + on.files().data() + ": they were removed, or shared their files with the new ones (--link)");
-        }
-        int release = DataDirectoryLook.majorVersion(kept.get()).orElse(0);
-        PostgresPrograms unused = on.programs().ofRelease(release, deadline);
-        return List.of();
-    }
-
     private List<String> restoreObstacles(RestorePoint point, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        StoredBackup source = new RestoredData(on, point, on.files().upgrading()).source(deadline);
+        Path incoming = Staging.RESTORE.incoming(on.files());
+        StoredBackup source = new RestoredData(on, point, incoming).source(deadline);
         CloneRoom room = new CloneRoom();
-        room.add(on.files().upgrading(), source.databaseBytes());
+        room.add(incoming, source.databaseBytes());
         room.add(on.settings().reserved());
         return room
                 .shortage()

@@ -1,43 +1,79 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the old and the new data of an upgrade are. While neither stands in the data directory's place, the next start decides by the log, so that
+ * Where the old and the new data of an upgrade or a restore are. While neither stands in the data directory's place, the next start decides by the log, so that
  * it does not matter where an agent was lost: either all of the new data become the data directory, or the old ones as they were.
  */
 public final class UpgradePlaces {
-    private static final Logger LOG = LoggerFactory.getLogger(UpgradePlaces.class);
+    /** Not named after this class: the log prints the name, also during a restore. */
+    private static final Logger LOG = LoggerFactory.getLogger("io.quorate.agent.postgres.rejoin.DataReplacement");
+
     private static final String MAKING = "making ";
     private static final String MADE = "made ";
     private static final String BACK = "back";
     private static final String CONTROL = "pg_control";
     private static final String RELEASE = "-postgresql-";
+    private static final String BY_RESTORE = "-before-restore";
 
     private final ServerContext on;
+    private final Staging staging;
     private final ServerFiles old;
     private final ServerFiles fresh;
     /** Whether the new data are whole: the log may have been told of them then. */
     private final Path progress;
 
-    public UpgradePlaces(ServerContext on) {
+    UpgradePlaces(ServerContext on, Staging staging) {
         this.on = on;
-        this.old = new ServerFiles(on.files().beforeUpgrade(), on.files().state());
-        this.fresh = new ServerFiles(on.files().upgrading(), on.files().state());
-        this.progress = on.files().state().resolve("upgrade");
+        this.staging = staging;
+        this.old = new ServerFiles(staging.outgoing(on.files()), on.files().state());
+        this.fresh = new ServerFiles(staging.incoming(on.files()), on.files().state());
+        this.progress = on.files().state().resolve(staging == Staging.UPGRADE ? "upgrade" : "restore.progress");
+    }
+
+    /** Returns the directories that the order uses. */
+    static Staging stagingOf(UpgradeOrder order) {
+        return order.restore().isPresent() || order.backTo().isPresent() ? Staging.RESTORE : Staging.UPGRADE;
+    }
+
+    /** Applies {@link #settle} to both pairs of directories. {@link #clear} ensures that only one of them holds the present data. */
+    public static void settleAll(ServerContext on, Optional<Long> clusters, boolean mayBeRecorded)
+            throws IOException, OperationFailed, InterruptedException {
+        for (Staging staging : Staging.values()) {
+            new UpgradePlaces(on, staging).settle(clusters, mayBeRecorded);
+        }
+    }
+
+    /** Records that the Raft log will never be asked to accept the new data. */
+    public static void giveUpAll(ServerContext on) throws IOException {
+        for (Staging staging : Staging.values()) {
+            new UpgradePlaces(on, staging).giveUp();
+        }
+    }
+
+    /** Finishes the cleanup of earlier operations while the server runs, so that their directories cannot be mistaken for those of the next. */
+    static void clear(ServerContext on) throws IOException {
+        for (Staging staging : Staging.values()) {
+            UpgradePlaces places = new UpgradePlaces(on, staging);
+            if (Files.exists(places.old.data())) {
+                places.keepOld();
+            }
+            places.discardNew();
+        }
     }
 
     /** @param release empty when older data are used again */
@@ -56,7 +92,7 @@ public final class UpgradePlaces {
     }
 
     /** The log will never be told. */
-    public void giveUp() throws IOException {
+    void giveUp() throws IOException {
         if (Files.exists(progress)) {
             on.writer().write(progress, read().replace(MADE, MAKING) + "\n");
         }
@@ -69,14 +105,14 @@ public final class UpgradePlaces {
      * @param mayBeRecorded this node still has the lease in which it may have told the log of the new data
      * @throws OperationFailed when the log may yet decide for the new data: the lease has to end first
      */
-    public void settle(Optional<Long> clusters, boolean mayBeRecorded)
+    void settle(Optional<Long> clusters, boolean mayBeRecorded)
             throws IOException, OperationFailed, InterruptedException {
         if (isOf(clusters, fresh) && !isOf(clusters, on.files()) && !isRestoreUnfinished(clusters)) {
             useNew();
         } else if (Files.exists(old.data())
                 && DataDirectoryLook.isEmpty(on.files().data())) {
             if (mayBeNamed(mayBeRecorded)) {
-                throw new OperationFailed("the log may still be told that this node's upgraded data are the cluster's:"
+                throw new OperationFailed("the log may still be told that this node's new data are the cluster's:"
                         + " this node gives its lease back first");
             }
             // They may have filled the volume, and the rest needs room.
@@ -107,12 +143,12 @@ public final class UpgradePlaces {
     private void useNew() throws IOException, InterruptedException {
         if (!DataDirectoryLook.isEmpty(on.files().data())) {
             // Somebody has put the old ones back by hand.
-            on.writer().rename(on.files().data(), placeFor(on.files().data()));
+            on.writer().rename(on.files().data(), placeFor(on.files().data(), ""));
         }
         new StandingFence(fresh.data()).restore();
         on.incarnation().goOnIn(fresh);
         on.writer().rename(fresh.data(), on.files().data());
-        tell("the upgraded data are the cluster's, and take their place");
+        tell("the new data are the cluster's, and take their place");
     }
 
     private void takeBack() throws IOException, InterruptedException {
@@ -126,7 +162,7 @@ public final class UpgradePlaces {
         new StandingFence(old.data()).restore();
         on.incarnation().goOnIn(old);
         on.writer().rename(old.data(), on.files().data());
-        tell("the upgrade did not come to its end: the data of before are in use again");
+        tell("the replacement of the data was not completed: the previous data are in use again");
     }
 
     @FunctionalInterface
@@ -141,27 +177,29 @@ public final class UpgradePlaces {
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
-                    .addKeyValue("operation", "upgrade")
+                    .addKeyValue("operation", staging.operation())
                     .setCause(e)
                     .log(
-                            "what an upgrade has left beside {} cannot be put in order",
+                            "could not clean up beside {} after a replacement of the data",
                             on.files().data());
         }
     }
 
     private void keepOld() throws IOException {
-        Path kept = placeFor(old.data());
+        boolean isRestore = staging == Staging.RESTORE && Files.exists(progress) && !read().endsWith(BACK);
+        Path kept = placeFor(old.data(), isRestore ? BY_RESTORE : "");
         on.writer().rename(old.data(), kept);
-        tell("the data of before the upgrade are in " + kept);
+        tell("the previous data are retained in " + kept);
         KeptAside.of(on).index().moved(kept, KeptAside.bytesBelow(kept));
         KeptReport.of(on).refresh();
+        new RetainedData(on, kept).recordInventory();
     }
 
-    private Path placeFor(Path data) {
+    private Path placeFor(Path data, String cause) {
         String release = DataDirectoryLook.majorVersion(data)
                 .map(number -> RELEASE + number)
                 .orElse("");
-        return on.files().beside(".moved-" + DirectoryPlaces.timeOfDay() + release);
+        return on.files().beside(".moved-" + DirectoryPlaces.timeOfDay() + cause + release);
     }
 
     /** Nobody has ever used them, unless they were the cluster's before. */
@@ -169,7 +207,7 @@ public final class UpgradePlaces {
         String made = Files.exists(progress) ? read() : "";
         if (Files.exists(fresh.data())) {
             if (made.endsWith(BACK)) {
-                on.writer().rename(fresh.data(), placeFor(fresh.data()));
+                on.writer().rename(fresh.data(), placeFor(fresh.data(), ""));
             } else {
                 removeElsewhere();
                 KeptAside.remove(fresh.data());
@@ -183,40 +221,33 @@ public final class UpgradePlaces {
         on.writer().delete(progress);
     }
 
-    /** What lies behind their own links. In the place of a tablespace each release has a directory of its own. */
+    /** Deletes the directories behind the links of the new data. A link may lead into a tablespace of the present or of retained data. */
     private void removeElsewhere() throws IOException {
-        Path wal = fresh.wal();
-        if (Files.isSymbolicLink(wal) && Files.isDirectory(wal)) {
-            KeptAside.remove(wal.resolveSibling(Files.readSymbolicLink(wal)).normalize());
+        RetainedDirectories retained = new RetainedDirectories(on.files());
+        // Without a version it is not known which directories in the location of a tablespace are theirs.
+        boolean hasVersion = DataDirectoryLook.majorVersion(fresh.data()).isPresent();
+        for (Path directory : LinkedDirectories.of(fresh.data())) {
+            if (hasVersion || directory.equals(LinkedDirectories.destination(fresh.wal()))) {
+                retained.removeUnlessOwned(directory);
+            }
         }
-        Optional<Integer> release = DataDirectoryLook.majorVersion(fresh.data());
-        if (release.isPresent()) {
-            Set<Path> inUse = inUse();
-            for (Path directory : LinkedDirectories.of(fresh.data())) {
-                if (String.valueOf(directory.getFileName()).startsWith("PG_" + release.get() + "_")
-                        && !inUse.contains(directory.toRealPath())) {
-                    KeptAside.remove(directory);
-                }
+        for (Path location : LinkedDirectories.targets(fresh.data())) {
+            if (CloneLayout.isNameOfClone(location)) {
+                retained.removeUnlessOwned(location);
             }
         }
     }
 
-    /** A restored state of the same release may lead to a tablespace of the present data: that of one that was renamed since. */
-    private Set<Path> inUse() throws IOException {
-        Set<Path> all = new HashSet<>();
-        for (Path data : List.of(on.files().data(), old.data())) {
-            for (Path directory : LinkedDirectories.of(data)) {
-                all.add(directory.toRealPath());
-            }
-        }
-        return all;
+    /** Returns whether a restore has retained the directory. Earlier agents did not record that. */
+    static boolean isRetainedByRestore(Path kept) {
+        return String.valueOf(kept.getFileName()).contains(BY_RESTORE + RELEASE);
     }
 
     /**
-     * The data of this database system that an upgrade here has kept, if they can still be used. What a clone has moved aside may lack the last
+     * The data of this database system that an upgrade or a restore here has kept, if they can still be used. What a clone has moved aside may lack the last
      * writes.
      */
-    Optional<Path> kept(long system) throws IOException {
+    static Optional<Path> kept(ServerContext on, long system) throws IOException {
         List<KeptAside.Moved> moved = KeptAside.of(on).movedDirectories();
         return moved.stream()
                 .map(KeptAside.Moved::place)
@@ -234,7 +265,7 @@ public final class UpgradePlaces {
     private void tell(String what) {
         LOG.atInfo()
                 .addKeyValue("node", on.settings().node())
-                .addKeyValue("operation", "upgrade")
+                .addKeyValue("operation", staging.operation())
                 .log(what);
     }
 }

@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.restore.PgBackRest;
 import io.quorate.agent.postgres.restore.RestoredData;
@@ -44,9 +45,10 @@ public final class UpgradeRun {
     public UpgradeRun(ServerContext on, UpgradeOrder order) {
         this.on = on;
         this.order = order;
-        this.places = new UpgradePlaces(on);
-        this.old = new ServerFiles(on.files().beforeUpgrade(), on.files().state());
-        this.fresh = on.files().upgrading();
+        Staging staging = UpgradePlaces.stagingOf(order);
+        this.places = new UpgradePlaces(on, staging);
+        this.old = new ServerFiles(staging.outgoing(on.files()), on.files().state());
+        this.fresh = staging.incoming(on.files());
     }
 
     /**
@@ -56,7 +58,7 @@ public final class UpgradeRun {
      */
     public List<String> prepare(boolean isTrial, Consumer<String> phases, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        places.discardNew();
+        UpgradePlaces.clear(on);
         if (order.backTo().isPresent()) {
             return List.of();
         }
@@ -151,7 +153,7 @@ public final class UpgradeRun {
     }
 
     private long bringBack(long system) throws IOException, OperationFailed {
-        Path kept = places.kept(system)
+        Path kept = UpgradePlaces.kept(on, system)
                 .orElseThrow(() -> new NotBegun("the data of the database system " + Long.toUnsignedString(system)
                         + " are not beside " + on.files().data() + " any more"));
         places.begin(Optional.empty());
@@ -164,7 +166,8 @@ public final class UpgradeRun {
     private long recover(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         places.begin(DataDirectoryLook.majorVersion(fresh));
         places.moveOld();
-        long system = restored().recoverAsNew(origin(), LinkedDirectories.hasTablespaces(old.data()), deadline);
+        long system =
+                restored().recoverAsNew(origin(), new RetainedDirectories(on.files()).haveTablespaces(), deadline);
         new RestoredPlaces(on).moveWal(old, new ServerFiles(fresh, on.files().state()));
         new FormerConfiguration(on.writer()).copy(old.data(), fresh);
         return system;
@@ -177,7 +180,7 @@ public final class UpgradeRun {
         if (system.isEmpty() || system.equals(DataDirectoryLook.systemIdentifier(old))) {
             return system.map(same -> old);
         }
-        return places.kept(system.get())
+        return UpgradePlaces.kept(on, system.get())
                 .map(place -> new ServerFiles(place, on.files().state()));
     }
 

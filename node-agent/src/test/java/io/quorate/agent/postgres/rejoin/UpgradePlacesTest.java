@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.DataDirectoryProcesses;
 import io.quorate.consensus.model.NodeId;
@@ -23,6 +26,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Wherever an agent is lost during an upgrade: the next start uses the data that the log names, whole. */
 class UpgradePlacesTest {
@@ -56,7 +61,7 @@ class UpgradePlacesTest {
                 1L << 30,
                 new ReservedSpace(directory, 0));
         on = ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data));
-        places = new UpgradePlaces(on);
+        places = new UpgradePlaces(on, Staging.UPGRADE);
         on.fence().restore();
         life = on.incarnation().read().orElseThrow();
     }
@@ -65,7 +70,7 @@ class UpgradePlacesTest {
         Files.createDirectories(place.resolve("global"));
         Files.createDirectories(place.resolve("pg_wal"));
         Files.writeString(place.resolve("PG_VERSION"), release + "\n");
-        byte[] control = ByteBuffer.allocate(16)
+        byte[] control = ByteBuffer.allocate(512)
                 .order(ByteOrder.nativeOrder())
                 .putLong(identifier)
                 .array();
@@ -80,7 +85,7 @@ class UpgradePlacesTest {
     }
 
     private void settle(long clusters, boolean isHolder) throws IOException, OperationFailed, InterruptedException {
-        new UpgradePlaces(on).settle(Optional.of(clusters), isHolder);
+        UpgradePlaces.settleAll(on, Optional.of(clusters), isHolder);
     }
 
     private void assertInUse(String release) throws IOException {
@@ -252,6 +257,90 @@ class UpgradePlacesTest {
         assertThat(after).doesNotExist();
     }
 
+    private static void link(Path data, Path tablespace) throws IOException {
+        Files.createSymbolicLink(
+                Files.createDirectories(data.resolve("pg_tblspc")).resolve("16400"), tablespace);
+    }
+
+    private UpgradePlaces restore() throws IOException {
+        UpgradePlaces restore = new UpgradePlaces(on, Staging.RESTORE);
+        system(Staging.RESTORE.incoming(on.files()), "15", NEW);
+        restore.begin(Optional.of(15));
+        restore.moveOld();
+        return restore;
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"data.moved-20260101T000000.000Z-postgresql-15", "data.moved-20260101T000000.000Z", "data.old"})
+    void a_failed_restore_deletes_no_tablespace_and_no_wal_of_retained_data(String name) throws Exception {
+        Path table = Files.createFile(Files.createDirectories(directory.resolve("fast/PG_15_202209061/5"))
+                .resolve("16401"));
+        Path wal = Files.createDirectories(directory.resolve("wal/pg.cloned-20260101T000000.000Z"));
+        Path retained = system(directory.resolve(name), "15", 14_000);
+        link(retained, directory.resolve("fast"));
+        Files.delete(retained.resolve("pg_wal"));
+        Files.createSymbolicLink(retained.resolve("pg_wal"), wal);
+        UpgradePlaces unused = restore();
+        Path incoming = Staging.RESTORE.incoming(on.files());
+        link(incoming, directory.resolve("fast"));
+        Files.delete(incoming.resolve("pg_wal"));
+        Files.createSymbolicLink(incoming.resolve("pg_wal"), directory.resolve("wal"));
+
+        settle(OLD, true);
+
+        assertInUse("15");
+        assertThat(incoming).doesNotExist();
+        assertThat(table).exists();
+        assertThat(wal).exists();
+        assertThat(new RetainedDirectories(on.files()).haveTablespaces()).isTrue();
+    }
+
+    @Test
+    void a_restore_that_the_log_has_accepted_is_completed_and_no_name_says_upgrade() throws Exception {
+        restore().made();
+        assertThat(DataDirectoryLook.state(on.files(), on.rejoin())).isEqualTo(DataDirectory.PRESENT);
+        assertThat(directory.toFile().list()).noneMatch(name -> name.contains("upgrad"));
+
+        settle(NEW, false);
+
+        assertThat(DataDirectoryLook.systemIdentifier(on.files())).contains(NEW);
+        assertThat(kept()).singleElement().asString().endsWith("-before-restore-postgresql-15");
+        assertThat(UpgradePlaces.kept(on, OLD)).isPresent();
+    }
+
+    @Test
+    void wal_of_retained_data_below_the_present_wal_prevents_a_rewind() throws Exception {
+        Path volume = Files.createDirectory(directory.resolve("wal"));
+        Files.delete(on.files().wal());
+        Files.createSymbolicLink(on.files().wal(), volume);
+        RetainedDirectories directories = new RetainedDirectories(on.files());
+        assertThat(directories.belowLinksOfPresent()).isEmpty();
+
+        Path retained = system(directory.resolve("data.moved-20260101T000000.000Z-postgresql-15"), "15", 14_000);
+        Files.delete(retained.resolve("pg_wal"));
+        Files.createSymbolicLink(retained.resolve("pg_wal"), Files.createDirectory(volume.resolve("inner")));
+
+        assertThat(directories.belowLinksOfPresent().map(RetainedDirectories.Owned::owner))
+                .contains(retained);
+    }
+
+    @Test
+    void the_status_assigns_each_directory_of_a_tablespace_to_its_version_and_reports_a_shared_one() throws Exception {
+        Path location = directory.toRealPath().resolve("fast");
+        Path ofFourteen = Files.createDirectories(location.resolve("PG_14_202107181"));
+        Files.createDirectories(location.resolve("PG_15_202209061"));
+        link(on.files().data(), location);
+        link(system(directory.resolve("data.moved-20260101T000000.000Z-postgresql-14"), "14", 14_000), location);
+
+        KeptReport.of(on).refresh();
+        assertThat(on.problems().all()).singleElement().asString().contains("(with " + ofFourteen + ")");
+
+        link(system(directory.resolve("data.moved-20260102T000000.000Z"), "15", OLD), location);
+        KeptReport.of(on).refresh();
+        assertThat(on.problems().all()).anyMatch(text -> text.startsWith("a tablespace shares " + location));
+    }
+
     @Test
     void an_agent_that_was_lost_between_the_two_renames_is_followed_by_one_that_makes_the_second() throws Exception {
         upgradeTo18();
@@ -284,7 +373,7 @@ class UpgradePlacesTest {
     @Test
     void older_data_that_were_to_be_used_again_are_kept_when_they_are_not() throws Exception {
         Path kept = system(directory.resolve("data.moved-20260101T000000.000Z-postgresql-13"), "13", 13_000);
-        assertThat(places.kept(13_000)).contains(kept);
+        assertThat(UpgradePlaces.kept(on, 13_000)).contains(kept);
         places.begin(Optional.empty());
         places.moveOld();
         Files.move(kept, on.files().upgrading());
@@ -292,6 +381,6 @@ class UpgradePlacesTest {
         settle(OLD, true);
 
         assertInUse("15");
-        assertThat(places.kept(13_000)).isPresent();
+        assertThat(UpgradePlaces.kept(on, 13_000)).isPresent();
     }
 }

@@ -1,0 +1,138 @@
+package io.quorate.agent.postgres.rejoin;
+
+import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.access.Staging;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The data directories of this node that must stay intact, and the tablespace and WAL directories that they own. They are the present data
+ * directory and those that a restore, an upgrade or a clone has retained. Every operation that deletes or writes outside of a data directory
+ * consults this class first.
+ */
+public final class RetainedDirectories {
+    private final ServerFiles files;
+
+    public RetainedDirectories(ServerFiles files) {
+        this.files = files;
+    }
+
+    /**
+     * A directory behind a link of a data directory.
+     *
+     * @param path without symbolic links
+     */
+    record Owned(Path owner, Path path) {}
+
+    /** Returns whether a replay of {@code CREATE TABLESPACE} could write into a tablespace of other data, because the record names its location. */
+    public boolean haveTablespaces() throws IOException {
+        for (Path data : includingCopies()) {
+            if (LinkedDirectories.hasTablespaces(data)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Deletes a directory of abandoned data, unless it is or contains a directory that other data own. */
+    void removeUnlessOwned(Path directory) throws IOException {
+        if (Files.notExists(directory)) {
+            return;
+        }
+        Path real = directory.toRealPath();
+        if (ownedBy(includingCopies()).stream().noneMatch(owned -> owned.path().startsWith(real))) {
+            KeptAside.remove(directory);
+        }
+    }
+
+    /** Returns the directories that the other data directories own. */
+    List<Owned> ownedByOthersThan(Path data) throws IOException {
+        return ownedBy(all().stream().filter(other -> !other.equals(data)).toList());
+    }
+
+    /** Returns a directory that both this data directory and another one use. */
+    Optional<Owned> sharedWith(Path data) throws IOException {
+        List<Path> own = ownedBy(List.of(data)).stream().map(Owned::path).toList();
+        return ownedByOthersThan(data).stream()
+                .filter(other -> own.contains(other.path()))
+                .findFirst();
+    }
+
+    /** Returns a directory of retained data that lies where a link of the present data leads. pg_rewind would delete it. */
+    Optional<Owned> belowLinksOfPresent() throws IOException {
+        List<Owned> others = ownedByOthersThan(files.data());
+        for (Path target : LinkedDirectories.targets(files.data())) {
+            Path real = target.toRealPath();
+            Optional<Owned> below = others.stream()
+                    .filter(other -> other.path().startsWith(real))
+                    .findFirst();
+            if (below.isPresent()) {
+                return below;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the data directories that were moved aside, oldest first. */
+    List<Path> moved() throws IOException {
+        String prefix = String.valueOf(files.beside(".moved-").getFileName());
+        return siblings(sibling -> String.valueOf(sibling.getFileName()).startsWith(prefix));
+    }
+
+    private List<Path> all() throws IOException {
+        List<Path> all = new ArrayList<>(List.of(files.data()));
+        Stream.of(Staging.values()).forEach(staging -> all.add(staging.outgoing(files)));
+        all.addAll(moved());
+        return all;
+    }
+
+    /** Adds what an operator has moved aside, such as {@code data.old}. The working directories of the agent are disposable. */
+    private List<Path> includingCopies() throws IOException {
+        List<Path> known = all();
+        List<Path> working =
+                new ArrayList<>(List.of(files.cloning(), files.beside(".proving"), files.beside(".restoring")));
+        Stream.of(Staging.values()).forEach(staging -> working.add(staging.incoming(files)));
+        String name = String.valueOf(files.data().getFileName());
+        List<Path> copies =
+                siblings(sibling -> String.valueOf(sibling.getFileName()).startsWith(name)
+                        && !known.contains(sibling)
+                        && !working.contains(sibling)
+                        && Files.isReadable(sibling.resolve("PG_VERSION")));
+        return Stream.concat(known.stream(), copies.stream()).toList();
+    }
+
+    private List<Path> siblings(Predicate<Path> wanted) throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (DirectoryStream<Path> entries =
+                Files.newDirectoryStream(Objects.requireNonNull(files.data().getParent()))) {
+            for (Path entry : entries) {
+                if (wanted.test(entry) && Files.isDirectory(entry)) {
+                    found.add(entry);
+                }
+            }
+        } catch (NoSuchFileException none) {
+            return List.of();
+        }
+        found.sort(Path::compareTo);
+        return found;
+    }
+
+    private static List<Owned> ownedBy(List<Path> owners) throws IOException {
+        List<Owned> owned = new ArrayList<>();
+        for (Path owner : owners) {
+            for (Path directory : LinkedDirectories.of(owner)) {
+                owned.add(new Owned(owner, directory.toRealPath()));
+            }
+        }
+        return owned;
+    }
+}

@@ -1,0 +1,35 @@
+package io.quorate.agent.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.consensus.model.DatabaseReplacement;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ReturnTargetTest {
+    /** Takes the systems that the cluster has had, in order. The first replacement happens on n1, the second on n2, and so on. */
+    private static Optional<String> undo(long... systems) {
+        return ReturnTarget.ofUndo(IntStream.range(1, systems.length)
+                        .mapToObj(i -> new DatabaseReplacement(
+                                new NodeId("n" + i), new Epoch(i), systems[i - 1], systems[i], 15, "anna"))
+                        .toList())
+                .map(found -> found.before() + " on " + found.holder());
+    }
+
+    @Test
+    void each_undo_goes_back_by_one_restore_and_never_repeats_one() {
+        assertThat(undo(1)).isEmpty();
+        assertThat(undo(1, 2, 3)).contains("2 on n2");
+        assertThat(undo(1, 2, 3, 2)).contains("1 on n1");
+        assertThat(undo(1, 2, 3, 2, 1)).isEmpty();
+    }
+
+    @Test
+    void the_data_are_on_the_node_that_retained_them_last() {
+        assertThat(undo(1, 2, 1, 3)).contains("1 on n3");
+        assertThat(undo(1, 2, 1, 2)).contains("1 on n3");
+    }
+}
