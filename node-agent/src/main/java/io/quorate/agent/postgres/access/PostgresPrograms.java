@@ -28,6 +28,12 @@ public final class PostgresPrograms {
     /** What changes the data directory, or the server in it. */
     private static final Set<String> CHANGING = Set.of("initdb", "pg_basebackup", "pg_ctl", "pg_rewind", "pg_upgrade");
 
+    /** These connect to another node as the replication role. */
+    private static final Set<String> OF_REPLICATION_ROLE = Set.of("pg_basebackup", "pg_rewind");
+
+    /** These start a server, whose archive_command, restore_command and outgoing connections would inherit {@code PGOPTIONS}. */
+    private static final Set<String> STARTING_SERVER = Set.of("initdb", "pg_ctl", "postgres");
+
     private static final Duration TO_DIE = Duration.ofSeconds(10);
     private static final Pattern VERSION = Pattern.compile("PostgreSQL\\) (\\S+)");
 
@@ -88,7 +94,7 @@ public final class PostgresPrograms {
     /** Hands over what it prints, line by line, on a thread of its own. */
     public ProgramRun run(String tool, List<String> arguments, Deadline deadline, Consumer<String> reader)
             throws OperationFailed, InterruptedException {
-        Map<String, String> environment = new HashMap<>();
+        Map<String, String> environment = sessionEnvironment(tool);
         environment.put("PGPASSFILE", files.passwords().toString());
         if (CHANGING.contains(tool)) {
             environment.putAll(leftOvers.mark());
@@ -98,6 +104,31 @@ public final class PostgresPrograms {
         } catch (IOException e) {
             throw new OperationFailed(tool + " cannot be started from " + directory(), e);
         }
+    }
+
+    /** Returns a modifiable environment that protects every session of the program: see {@link SessionOptions}. */
+    private Map<String, String> sessionEnvironment(String tool) {
+        Map<String, String> environment = new HashMap<>();
+        if (OF_REPLICATION_ROLE.contains(tool)) {
+            environment.put("PGOPTIONS", SessionOptions.ofReplicationProgram(oldestServerVersion(tool)));
+        } else if (!STARTING_SERVER.contains(tool)) {
+            environment.put("PGOPTIONS", SessionOptions.ofSuperuserProgram(oldestServerVersion(tool)));
+        }
+        return environment;
+    }
+
+    /** pg_upgrade belongs to the new version but also connects to the old server, whose data directory has been renamed unless it only checks. */
+    private int oldestServerVersion(String tool) {
+        return release.filter(number -> !tool.equals("pg_upgrade"))
+                .or(() -> DataDirectoryLook.majorVersion(files.data()))
+                .or(() -> DataDirectoryLook.majorVersion(files.beforeUpgrade()))
+                .orElse(0);
+    }
+
+    private Map<String, String> markedSessionEnvironment(String tool) {
+        Map<String, String> environment = sessionEnvironment(tool);
+        environment.putAll(leftOvers.mark());
+        return environment;
     }
 
     /**
@@ -117,7 +148,7 @@ public final class PostgresPrograms {
         command.addAll(List.of("/bin/sh", "-c", "cd \"$0\" && exec \"$@\"", directory.toString(), binary(tool)));
         command.addAll(arguments);
         try {
-            return programs.run(command, leftOvers.mark(), deadline::limit, line -> {});
+            return programs.run(command, markedSessionEnvironment(tool), deadline::limit, line -> {});
         } catch (IOException e) {
             throw new OperationFailed(tool + " cannot be started from " + directory(), e);
         }
@@ -237,7 +268,7 @@ public final class PostgresPrograms {
         List<String> all = new ArrayList<>(account.workloadCommand());
         all.addAll(command);
         try {
-            return programs.run(all, leftOvers.mark(), deadline::limit, reader);
+            return programs.run(all, markedSessionEnvironment(command.get(0)), deadline::limit, reader);
         } catch (IOException e) {
             throw new OperationFailed(command.get(0) + " cannot be started", e);
         }

@@ -63,13 +63,22 @@ public final class UpstreamConfig {
      * it judged all the same.
      */
     public static String conninfo(String applicationName, Upstream upstream, Path passwords) {
+        return conninfo(applicationName, upstream, passwords, " options=''");
+    }
+
+    /** Returns the same for a program of {@link PostgresPrograms}, which takes its startup options from {@code PGOPTIONS}. */
+    public static String conninfoOfProgram(String applicationName, Upstream upstream, Path passwords) {
+        return conninfo(applicationName, upstream, passwords, "");
+    }
+
+    private static String conninfo(String applicationName, Upstream upstream, Path passwords, String options) {
         String none = quoted(passwords.resolveSibling(NO_FILE).toString());
         return "host=" + quoted(upstream.host())
                 + " port=" + upstream.port()
                 + " user=" + REPLICATION_ROLE
                 + " application_name=" + quoted(applicationName)
                 + " passfile=" + quoted(passwords.toString())
-                + " password='' options='' hostaddr=''"
+                + " password=''" + options + " hostaddr=''"
                 + " connect_timeout=3 gssencmode=disable"
                 + (upstream.takesTls() ? TLS_DEMANDED : " sslmode=prefer channel_binding=prefer")
                 + " sslcert=" + none + " sslrootcert=" + none

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.entry;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.SessionOptions;
 import io.quorate.agent.postgres.access.UpstreamConfig;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -7,11 +7,13 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.Problems;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.SessionOptions;
 import io.quorate.agent.postgres.access.StandbyName;
 import io.quorate.agent.postgres.access.StandbyPosition;
 import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
+import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
@@ -240,7 +242,21 @@ public final class ServerSessions {
         properties.setProperty("password", password);
         String host = upstream.host().indexOf(':') < 0 ? upstream.host() : "[" + upstream.host() + "]";
         String url = "jdbc:postgresql://" + host + ":" + upstream.port() + "/" + UpstreamConfig.DATABASE;
-        return new ServerSession(DriverManager.getConnection(url, properties), false);
+        properties.setProperty("options", SessionOptions.FOR_UPSTREAM);
+        Connection connection = DriverManager.getConnection(url, properties);
+        ServerSession session = new ServerSession(connection, false);
+        try {
+            String remaining =
+                    SessionOptions.afterLogin(connection.getMetaData().getDatabaseMajorVersion());
+            // A physical replication session accepts no SQL.
+            if (!remaining.isEmpty() && !properties.containsKey("replication")) {
+                session.execute(remaining);
+            }
+            return session;
+        } catch (SQLException e) {
+            session.close();
+            throw e;
+        }
     }
 
     private ServerSession connect(EntryWay way, Deadline deadline) throws SQLException {

@@ -179,7 +179,7 @@ public final class CloneRun {
                 "-D",
                 fresh.toString(),
                 "-d",
-                UpstreamConfig.conninfo(name, upstream, on.files().passwords()),
+                UpstreamConfig.conninfoOfProgram(name, upstream, on.files().passwords()),
                 "--wal-method=stream",
                 "--checkpoint=fast",
                 "--progress",

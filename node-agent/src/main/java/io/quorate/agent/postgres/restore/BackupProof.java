@@ -7,7 +7,6 @@ import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.FileTree;
-import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,10 +21,6 @@ import java.util.function.Consumer;
  * else reaches the server of the proof, and it archives and sends nothing.
  */
 public final class BackupProof {
-    private static final String COUNT =
-            "SELECT count(*) || ' databases, ' || pg_size_pretty(sum(pg_database_size(oid)))"
-                    + " FROM pg_database WHERE datallowconn";
-
     private final ServerContext on;
     private final Path place;
     private final ScratchServer server;
@@ -65,7 +60,7 @@ public final class BackupProof {
                         + server.lastSegment().orElse("the backup"));
             }
             phases.accept("reading every table");
-            return new Result(newest, read(deadline) + check(deadline));
+            return new Result(newest, new DataCheck(server).run(deadline));
         } finally {
             tidy();
         }
@@ -82,30 +77,6 @@ public final class BackupProof {
 
     private Path elsewhere() {
         return place.resolveSibling(place.getFileName() + ".tablespaces");
-    }
-
-    /** Also large objects. What it prints goes nowhere. */
-    private String read(Deadline deadline) throws OperationFailed, InterruptedException {
-        ProgramRun run = server.client(
-                "pg_dumpall", List.of("--file=/dev/null", "--no-sync", "--lock-wait-timeout=60000"), deadline);
-        if (!run.isSuccess()) {
-            throw new OperationFailed("the restored data cannot be read: pg_dumpall " + run.summary());
-        }
-        return "read every table of "
-                + server.ask(COUNT, deadline)
-                        .orElseThrow(() -> new OperationFailed("the restored data cannot be counted"));
-    }
-
-    /** It is there from 14 on, and looks at the databases that have the extension amcheck. */
-    private String check(Deadline deadline) throws OperationFailed, InterruptedException {
-        if (!Files.isExecutable(server.programs(deadline).directory().resolve("pg_amcheck"))) {
-            return "";
-        }
-        ProgramRun run = server.client("pg_amcheck", List.of("--all"), deadline);
-        if (!run.isSuccess() && !run.output().contains("no relations to check")) {
-            throw new OperationFailed("the restored data are damaged: pg_amcheck " + run.summary());
-        }
-        return run.isSuccess() ? "; pg_amcheck found no damage" : "";
     }
 
     public boolean isLeft() {

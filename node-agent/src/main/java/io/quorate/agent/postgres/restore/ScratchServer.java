@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.DataDirectoryProcesses;
@@ -27,13 +28,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * A server on restored data, for as long as they are looked at. Only PostgreSQL's own user reaches its socket. It has no archive, and nothing runs in
- * it by itself: no subscriptions, no jobs of libraries. Its sessions are read-only.
+ * it by itself: no subscriptions, no jobs of libraries.
  */
 final class ScratchServer {
     /** Recovery needs as much of each as the server had that wrote the WAL. */
@@ -49,6 +51,8 @@ final class ScratchServer {
 
     /** For {@code pg_ctl -t}: a year. The deadline of the operation limits the wait instead. */
     private static final String NO_TIMEOUT = "31536000";
+
+    private static final String SCRIPT_OUTPUT = "script.out";
 
     private static final Duration TO_OPEN = Duration.ofMinutes(2);
     private static final Duration TO_END = Duration.ofSeconds(30);
@@ -76,6 +80,8 @@ final class ScratchServer {
     private Optional<ControlData> first = Optional.empty();
     /** Raw lines of the file that ALTER SYSTEM writes. */
     private Optional<String> laidAside = Optional.empty();
+
+    private String maintenanceDatabase = UpstreamConfig.DATABASE;
 
     ScratchServer(ServerContext on, Path data, Use use) {
         this.on = on;
@@ -107,7 +113,24 @@ final class ScratchServer {
                 failure,
                 whileWorking(deadline),
                 () -> programs.controlData(data, deadline).isInProduction());
-        await(failure, deadline.atMost(TO_OPEN), () -> ask("SELECT 1", deadline).isPresent());
+        await(failure, deadline.atMost(TO_OPEN), () -> findMaintenanceDatabase(deadline));
+    }
+
+    /** Tries the same databases as the agent's own sessions: postgres may have been dropped or may refuse connections. */
+    private boolean findMaintenanceDatabase(Deadline deadline) throws OperationFailed, InterruptedException {
+        for (String database : List.of(UpstreamConfig.DATABASE, on.settings().applicationDatabase(), "template1")) {
+            if (client("psql", List.of("-Xqc", "", "--dbname=" + database), line -> {}, deadline)
+                    .isSuccess()) {
+                maintenanceDatabase = database;
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns a database that accepts connections, after {@link #serve}. */
+    String maintenanceDatabase() {
+        return maintenanceDatabase;
     }
 
     private void start(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
@@ -141,7 +164,6 @@ final class ScratchServer {
         settings.put("port", String.valueOf(use.port));
         settings.put("restore_command", "/bin/sh " + script.replace("%", "%%") + " %f \"%p\"");
         settings.put("hot_standby", "off");
-        settings.put("default_transaction_read_only", "on");
         settings.put("archive_mode", "off");
         if (use == Use.RESTORE && DataDirectoryLook.majorVersion(data).orElse(0) >= READS_AHEAD) {
             // It would ask for a segment behind its target, and that may be refused.
@@ -240,20 +262,46 @@ final class ScratchServer {
     }
 
     /** One of PostgreSQL's programs for clients, as its superuser. */
-    ProgramRun client(String program, List<String> arguments, Deadline deadline)
+    ProgramRun client(String program, List<String> arguments, Consumer<String> reader, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(List.of(
                 "--host=" + on.files().socketDirectory(),
                 "--port=" + use.port,
                 "--username=" + on.settings().superuser()));
         all.addAll(arguments);
-        return programs(deadline).run(program, all, whileWorking(deadline));
+        return programs(deadline).run(program, all, whileWorking(deadline), reader);
     }
 
-    /** Empty while it lets no session begin. */
+    /** Returns the result of a query, or nothing if it fails. */
     Optional<String> ask(String query, Deadline deadline) throws OperationFailed, InterruptedException {
-        ProgramRun run = client("psql", List.of("-AtXqc", query, "postgres"), deadline);
-        return run.isSuccess() ? Optional.of(run.output().strip()) : Optional.empty();
+        try {
+            return script(maintenanceDatabase, query, line -> {}, deadline).isSuccess()
+                    ? Optional.of(scriptOutput())
+                    : Optional.empty();
+        } catch (IOException e) {
+            throw new OperationFailed("could not query the restored data", e);
+        }
+    }
+
+    /** Runs a psql script up to its first error. The reader gets the messages, which must not be mistaken for results: see {@link #scriptOutput}. */
+    ProgramRun script(String database, String script, Consumer<String> reader, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Path file = work.resolve("script.sql");
+        on.writer().writeForThisRun(file, script);
+        List<String> arguments = List.of(
+                "-AtXq",
+                "--echo-errors",
+                "--set=ON_ERROR_STOP=1",
+                "--set=VERBOSITY=verbose",
+                "--file=" + file,
+                "--output=" + work.resolve(SCRIPT_OUTPUT),
+                "--dbname=" + database);
+        return client("psql", arguments, reader, deadline);
+    }
+
+    /** Returns the query results of the last script. */
+    String scriptOutput() throws IOException {
+        return RawText.readable(Files.readAllBytes(work.resolve(SCRIPT_OUTPUT))).strip();
     }
 
     /** In order. */

@@ -73,7 +73,7 @@ public final class RewindProgram {
     }
 
     private List<String> arguments(Upstream upstream) {
-        String conninfo = UpstreamConfig.conninfo(
+        String conninfo = UpstreamConfig.conninfoOfProgram(
                 StandbyName.ofCopy(on.settings().node()), upstream, on.files().passwords());
         return List.of(
                 "-D",

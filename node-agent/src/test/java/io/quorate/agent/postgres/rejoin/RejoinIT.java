@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.postgres.local.HostileSettings;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -117,6 +118,20 @@ class RejoinIT {
                 .isEqualTo(List.of(String.valueOf(a.settings().port())));
         assertThat(a.query("SHOW work_mem")).isEqualTo(List.of("7MB"));
         assertThat(a.server().problems()).anyMatch(problem -> problem.contains("primary_conninfo"));
+    }
+
+    @Test
+    void settings_for_all_roles_break_neither_rewind_nor_clone() {
+        divergeByCrash();
+        HostileSettings.applyOrdinary(b);
+
+        a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+        servers.startStandby(a, b);
+        assertThat(a.query("SELECT id::text FROM kept")).containsExactly("2");
+
+        a.done(a.server().cloneFrom(b.asUpstream(), LIMIT));
+        servers.startStandby(a, b);
+        assertThat(a.query("SELECT id::text FROM kept")).containsExactly("2");
     }
 
     @Test

@@ -1,0 +1,180 @@
+package io.quorate.agent.postgres.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.postgres.DumpPlan;
+import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.agent.postgres.Timetable;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
+import io.quorate.agent.postgres.restore.DamagedData;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Checks that no ordinary setting or state of a database breaks a backup, its verification or a dump. */
+class DatabaseStatesIT {
+    private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+
+    private TestServers servers;
+    private TestServer node;
+    private BackupPlan plan;
+
+    @BeforeEach
+    void create() throws Exception {
+        servers = TestServers.create(1);
+        node = servers.node(0);
+        Path repository = servers.root().resolve("repository");
+        TestServers.makeDirectory(repository);
+        Path config = Files.writeString(
+                servers.root().resolve("pgbackrest.conf"),
+                "[global]\ncompress-type=lz4\nrepo1-bundle=y\nlog-level-file=off\nlock-path=" + repository
+                        + "/locks\n");
+        plan = BackupPlan.of(Map.of(
+                        "backup.stanza", "test",
+                        "backup.repository", repository.toString(),
+                        "backup.config", config.toString()))
+                .orElseThrow();
+        Files.writeString(
+                node.settings().userConfig(),
+                "max_prepared_transactions = 2\narchive_mode = on\narchive_command = 'pgbackrest "
+                        + String.join(" ", plan.whereabouts())
+                        + " --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\"'\n",
+                StandardOpenOption.CREATE,
+                StandardOpenOption.APPEND);
+        servers.makePrimary(node);
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        servers.close();
+    }
+
+    private ServerBackups backups() {
+        return node.server().upkeep().backups();
+    }
+
+    private void backUp() throws IOException, InterruptedException {
+        ServerBackups.Watcher watcher = new ServerBackups.Watcher() {
+            @Override
+            public void phase(String words) {}
+
+            @Override
+            public void seen(List<StoredBackup> all) {}
+        };
+        assertThat(backups().keep(plan, Set.of(), Optional.of("full"), watcher, LIMIT))
+                .isPresent();
+    }
+
+    private String verify() throws IOException, InterruptedException {
+        return backups().prove(plan, phase -> {}, LIMIT);
+    }
+
+    private int version() {
+        return DataDirectoryLook.majorVersion(node.settings().data()).orElseThrow();
+    }
+
+    @Test
+    void settings_of_roles_and_databases_break_neither_backup_nor_verification_nor_dump() throws Exception {
+        node.execute("CREATE TABLE t AS SELECT id, chr(8364) AS euro FROM generate_series(1, 20000) id");
+        node.execute("CREATE INDEX ON t (id); CREATE EXTENSION amcheck");
+        HostileSettings.apply(node);
+        Path dumps = servers.root().resolve("dumps");
+        TestServers.makeDirectory(dumps);
+
+        backUp();
+        assertThat(verify()).contains("read every table of", version() >= 14 ? "pg_amcheck found no damage" : "");
+        backups().dump(new DumpPlan(dumps.toString(), Timetable.parse("0 2 * * *"), 1, 0, 0), Instant.EPOCH, LIMIT);
+
+        Path dump = dumps.resolve(node.settings().cluster()).resolve("1970-01-01T0000Z/postgres.dump");
+        assertThat(node.byHand("pg_restore", "--file=-", "--schema-only", dump.toString())
+                        .output())
+                .contains("SET client_encoding = 'UTF8'", "CREATE TABLE public.t");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_backup_is_verified_whatever_state_its_databases_are_in() throws Exception {
+        String odd = "[#] \"host=x\" \\ \u00e4";
+        node.execute("CREATE DATABASE \"" + odd.replace("\"", "\"\"")
+                + "\" ENCODING SQL_ASCII LOCALE 'C' TEMPLATE template0");
+        node.executeIn(odd, "CREATE TABLE bytes AS SELECT convert_from('\\xff', 'SQL_ASCII') AS b");
+        node.execute("CREATE DATABASE closed ALLOW_CONNECTIONS false");
+        node.execute("CREATE DATABASE invalid");
+        node.execute("UPDATE pg_database SET datconnlimit = -2 WHERE datname = 'invalid'");
+        node.execute("CREATE DATABASE shop IS_TEMPLATE true CONNECTION LIMIT 0");
+        for (String statement : List.of(
+                "CREATE SCHEMA \"Other\"; CREATE EXTENSION amcheck SCHEMA \"Other\" VERSION '1.2'",
+                "CREATE EXTENSION pg_stat_statements; CREATE EXTENSION hstore; CREATE EXTENSION file_fdw",
+                "CREATE TABLE pairs AS SELECT 'a=>1'::hstore AS t",
+                "CREATE SERVER files FOREIGN DATA WRAPPER file_fdw",
+                "CREATE FOREIGN TABLE absent (a int) SERVER files OPTIONS (filename '/nonexistent')",
+                "CREATE UNLOGGED TABLE unlogged (a int PRIMARY KEY); INSERT INTO unlogged VALUES (1)",
+                "CREATE MATERIALIZED VIEW unpopulated AS SELECT 1 WITH NO DATA",
+                "CREATE TABLE locked AS SELECT 1 AS a; CREATE INDEX unfinished ON locked (a)",
+                "UPDATE pg_index SET indisvalid = false, indisready = false WHERE indexrelid = 'unfinished'::regclass",
+                "CREATE FUNCTION forbid() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no DDL''; END'",
+                "CREATE EVENT TRIGGER forbid ON ddl_command_start EXECUTE FUNCTION forbid()",
+                "BEGIN; LOCK locked; PREPARE TRANSACTION 'it''s held'")) {
+            node.executeIn("shop", statement);
+        }
+        int databases = Integer.parseInt(
+                node.query("SELECT count(*) - 2 FROM pg_database").get(0));
+        backUp();
+
+        assertThat(verify())
+                .contains("read every table of " + databases + " databases")
+                .contains(version() >= 14 ? "pg_amcheck found no damage" : "");
+        assertThat(node.query("SELECT gid FROM pg_prepared_xacts")).containsExactly("it's held");
+    }
+
+    @Test
+    @Tag("slow")
+    void damage_is_found_in_a_materialized_view_of_a_database_that_refuses_connections() throws Exception {
+        node.execute("CREATE DATABASE closed");
+        node.executeIn("closed", "CREATE MATERIALIZED VIEW totals AS SELECT generate_series(1, 1000)");
+        String file =
+                node.queryIn("closed", "SELECT pg_relation_filepath('totals')").get(0);
+        node.execute("ALTER DATABASE closed SET zero_damaged_pages = on");
+        node.execute("ALTER DATABASE closed ALLOW_CONNECTIONS false");
+        node.execute("CHECKPOINT");
+        Files.delete(node.dataFile(file));
+        backUp();
+
+        assertThatThrownBy(this::verify)
+                .hasCauseInstanceOf(DamagedData.class)
+                .hasMessageContainingAll("database \"closed\"", "public.totals", file);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_check_that_cannot_run_is_not_reported_as_damage_and_a_damaged_index_is() throws Exception {
+        assumeTrue(version() >= 14, "PostgreSQL 13 has no pg_amcheck");
+        node.execute("CREATE EXTENSION amcheck; CREATE TABLE t AS SELECT generate_series(1, 1000) AS id");
+        node.execute("UPDATE pg_proc SET probin = 'missing_library' WHERE proname = 'bt_index_check'");
+        backUp();
+
+        assertThatThrownBy(this::verify)
+                .hasMessageContainingAll("could not be completed", "missing_library")
+                .hasMessageNotContaining("damaged");
+
+        node.execute("DROP EXTENSION amcheck; CREATE EXTENSION amcheck; CREATE INDEX ascending ON t (id)");
+        node.execute("UPDATE pg_index SET indoption = '1' WHERE indexrelid = 'ascending'::regclass");
+        backUp();
+
+        assertThatThrownBy(this::verify).hasCauseInstanceOf(DamagedData.class).hasMessageContaining("ascending");
+    }
+}
