@@ -4,13 +4,10 @@ import io.quorate.agent.postgres.DumpPlan;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.FileTree;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.process.RawText;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +15,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
@@ -26,24 +24,40 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Dumps of all databases: a directory for each time, with a file for each database and one for what they share. It has its name only when all files in
- * it are whole. Made on the primary: a standby cancels what reads for long.
+ * Maintains the dumps of all databases: a directory for each time, with a file for each database and one for the global objects. Only a complete dump
+ * is named by its time alone, and only such a dump counts for the schedule and makes older complete ones expire. Dumps are made on the primary, because
+ * a standby cancels long queries.
  */
 public final class Dumps {
-    private static final Duration CONNECT = Duration.ofSeconds(5);
     /** By so much those of the nodes may differ. */
     private static final Duration CLOCKS = Duration.ofMinutes(5);
 
+    private static final String COMPLETE = "";
+    /** Some databases could not be dumped. The files of the others are usable. */
+    private static final String INCOMPLETE = ".incomplete";
+    /** The directory is being written or removed. */
     private static final String PARTIAL = ".partial";
+
     private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmm'Z'", Locale.ROOT);
-    private static final String DATABASES =
-            "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY datname";
+    private static final int MOST_FAILURES_REPORTED = 5;
 
     private final ServerContext on;
     private final DumpPlan plan;
     private final Path place;
+
+    /** @param closed the quoted names of the databases that were omitted because they do not accept connections */
+    public record Made(Path directory, List<String> closed) {
+        @Override
+        public String toString() {
+            return directory
+                    + (closed.isEmpty()
+                            ? ""
+                            : ", except those that do not accept connections: " + String.join(", ", closed));
+        }
+    }
 
     public Dumps(ServerContext on, DumpPlan plan) {
         this.on = on;
@@ -53,44 +67,110 @@ public final class Dumps {
 
     /** When the newest one was begun; empty when there is none. What a wrong clock has named does not count. */
     public Optional<Instant> last(Instant now) throws IOException {
-        return all().stream()
-                .map(time -> time.toInstant(ZoneOffset.UTC))
-                .filter(time -> !time.isAfter(now.plus(CLOCKS)))
-                .max(Instant::compareTo);
+        return newest(COMPLETE, now).map(time -> time.toInstant(ZoneOffset.UTC));
+    }
+
+    private Optional<LocalDateTime> newest(String suffix, Instant now) throws IOException {
+        return until(LocalDateTime.ofInstant(now.plus(CLOCKS), ZoneOffset.UTC), suffix).stream()
+                .max(LocalDateTime::compareTo);
     }
 
     /**
-     * Makes one, and removes those that are surplus then.
+     * Makes a dump and removes the expired ones. Until the next dump is due, an incomplete one is continued instead, so that a retry does not read
+     * every database again.
      *
-     * @return its directory
+     * @throws OperationFailed if the dump is incomplete
      */
-    public Path make(Instant now, Deadline deadline)
+    public Made make(Instant now, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        if (!Files.isDirectory(Path.of(plan.directory()))) {
-            throw new NotBegun(plan.directory() + " is no directory: mount it, or make it");
-        }
-        List<String> databases = databases(deadline);
+        requireMounted();
         on.writer().makeDirectory(place);
+        rememberDirectory();
         removeUnfinished();
-        LocalDateTime time = LocalDateTime.ofInstant(now, ZoneOffset.UTC).truncatedTo(ChronoUnit.MINUTES);
-        Path made = place.resolve(NAME.format(time));
-        Path partial = place.resolve(NAME.format(time) + "." + on.settings().node() + PARTIAL);
+        Optional<LocalDateTime> continued = newest(INCOMPLETE, now)
+                .filter(begun ->
+                        !plan.isDue(Optional.of(begun.toInstant(ZoneOffset.UTC)), now, ZoneId.systemDefault()));
+        LocalDateTime time =
+                continued.orElse(LocalDateTime.ofInstant(now, ZoneOffset.UTC).truncatedTo(ChronoUnit.MINUTES));
+        Path partial = path(time, "." + on.settings().node() + PARTIAL);
+        Path written = continued.isPresent() ? path(time, INCOMPLETE) : partial;
+        DumpWriter.Outcome outcome;
+        Path made;
         try {
-            write(partial, databases, deadline);
-            on.writer().rename(partial, made);
+            outcome = new DumpWriter(on, written, deadline).write();
+            made = path(time, outcome.failures().isEmpty() ? COMPLETE : INCOMPLETE);
+            on.writer().rename(written, made);
         } finally {
             if (Files.exists(partial)) {
                 FileTree.remove(partial);
             }
         }
-        for (LocalDateTime old :
-                plan.surplus(all().stream().filter(each -> !each.isAfter(time)).toList())) {
-            // Half of one never has the name of a whole one.
-            Path going = place.resolve(NAME.format(old) + PARTIAL);
-            on.writer().rename(place.resolve(NAME.format(old)), going);
-            FileTree.remove(going);
+        expire(time, outcome.failures().isEmpty());
+        if (!outcome.failures().isEmpty()) {
+            throw new OperationFailed(summary(outcome.failures()) + "; the other databases are in " + made);
         }
-        return made;
+        return new Made(made, outcome.closed());
+    }
+
+    private static String summary(List<String> failures) {
+        int shown = Math.min(failures.size(), MOST_FAILURES_REPORTED);
+        return String.join("; ", failures.subList(0, shown))
+                + (shown < failures.size() ? "; and " + (failures.size() - shown) + " more" : "");
+    }
+
+    /** A mount point is an ordinary directory while nothing is mounted on it, but it lacks the cluster's subdirectory. */
+    private void requireMounted() throws IOException, NotBegun {
+        if (!Files.isDirectory(Path.of(plan.directory()))) {
+            throw new NotBegun(plan.directory() + " is no directory: mount it, or make it");
+        }
+        if (isDirectoryRemembered() && !Files.isDirectory(place)) {
+            throw new NotBegun(place + " held the dumps of this cluster and is missing now. Mount " + plan.directory()
+                    + ", or, if the dumps were removed on purpose, create " + place + " as PostgreSQL's user");
+        }
+    }
+
+    /** Records on this node that the cluster's subdirectory exists, if it does. May block on a network file system. */
+    public void rememberDirectory() throws IOException {
+        if (Files.isDirectory(place)) {
+            boolean unused = on.writer().writeChanged(record(on), place + "\n");
+        }
+    }
+
+    /** Reads only the local state directory. */
+    public boolean isDirectoryRemembered() throws IOException {
+        return Files.exists(record(on)) && RawText.read(record(on)).equals(RawText.of(place + "\n"));
+    }
+
+    /** Allows dumps to begin again in an empty directory after they were turned off. */
+    public static void forgetDirectory(ServerContext on) throws IOException {
+        on.writer().delete(record(on));
+    }
+
+    private static Path record(ServerContext on) {
+        return on.files().state().resolve("dump_directory.txt");
+    }
+
+    /** An incomplete dump expires as if it were complete, so that a lasting failure does not fill the disk. */
+    private void expire(LocalDateTime newest, boolean isComplete) throws IOException {
+        List<LocalDateTime> complete = until(newest, COMPLETE);
+        List<LocalDateTime> incomplete = until(newest, INCOMPLETE);
+        for (LocalDateTime old : plan.surplus(
+                Stream.concat(complete.stream(), incomplete.stream()).distinct().toList())) {
+            if (incomplete.contains(old)) {
+                remove(old, INCOMPLETE);
+            }
+        }
+        if (isComplete) {
+            for (LocalDateTime old : plan.surplus(complete)) {
+                remove(old, COMPLETE);
+            }
+        }
+    }
+
+    /** A half-removed dump must not keep the name of a usable one. */
+    private void remove(LocalDateTime time, String suffix) throws IOException {
+        on.writer().rename(path(time, suffix), path(time, PARTIAL));
+        FileTree.remove(path(time, PARTIAL));
     }
 
     /** Of an agent that was lost, or of the primary before. */
@@ -102,12 +182,19 @@ public final class Dumps {
         }
     }
 
-    private List<LocalDateTime> all() throws IOException {
+    private Path path(LocalDateTime time, String suffix) {
+        return place.resolve(NAME.format(time) + suffix);
+    }
+
+    private List<LocalDateTime> until(LocalDateTime latest, String suffix) throws IOException {
         List<LocalDateTime> found = new ArrayList<>();
         if (Files.isDirectory(place)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(place)) {
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(place, "*Z" + suffix)) {
                 for (Path entry : entries) {
-                    time(String.valueOf(entry.getFileName())).ifPresent(found::add);
+                    String name = String.valueOf(entry.getFileName());
+                    time(name.substring(0, name.length() - suffix.length()))
+                            .filter(time -> !time.isAfter(latest))
+                            .ifPresent(found::add);
                 }
             }
         }
@@ -121,54 +208,5 @@ public final class Dumps {
         } catch (DateTimeParseException notOurs) {
             return Optional.empty();
         }
-    }
-
-    /** A primary that was cut off may not have heard yet that it is none any more. */
-    private List<String> databases(Deadline deadline) throws SQLException, NotBegun {
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
-            if (session.isTrue("SELECT pg_is_in_recovery()")) {
-                throw new NotBegun("this server is not the primary");
-            }
-            return session.rows(DATABASES).stream()
-                    .map(row -> row.get(0).orElseThrow())
-                    .toList();
-        }
-    }
-
-    private void write(Path partial, List<String> databases, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        on.writer().makeDirectory(partial);
-        run("pg_dumpall", List.of("--globals-only", "--file=" + partial.resolve("globals.sql")), deadline);
-        for (String database : databases) {
-            run(
-                    "pg_dump",
-                    List.of(
-                            "--format=custom",
-                            "--file=" + partial.resolve(encoded(database) + ".dump"),
-                            "--dbname=postgresql:///" + encoded(database)),
-                    deadline);
-        }
-    }
-
-    private void run(String program, List<String> arguments, Deadline deadline)
-            throws OperationFailed, InterruptedException {
-        List<String> all = new ArrayList<>(List.of(
-                "--host=" + on.files().socketDirectory(),
-                "--port=" + on.settings().port(),
-                "--username=" + on.settings().superuser(),
-                "--no-password"));
-        all.addAll(arguments);
-        ProgramRun run = on.programs().run(program, all, deadline);
-        if (!run.isSuccess()) {
-            throw new OperationFailed(program + " " + run.summary());
-        }
-    }
-
-    /** As in a URI. A database may have any name; a file may not, nor an argument in every locale. */
-    private static String encoded(String database) {
-        return URLEncoder.encode(database, StandardCharsets.UTF_8)
-                .replace("+", "%20")
-                .replace("*", "%2A")
-                .replaceFirst("^\\.", "%2E");
     }
 }
