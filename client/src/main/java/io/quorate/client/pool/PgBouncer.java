@@ -27,15 +27,20 @@ final class PgBouncer implements Pool {
 
     private static final Duration GUARDS_DELAY = Duration.ofSeconds(2);
     private static final Duration FOR_KILL = Duration.ofSeconds(10);
+    /** Each failed RELOAD writes several lines to PgBouncer's log. */
+    private static final Duration BETWEEN_FAILED_RELOADS = Duration.ofSeconds(5);
 
     private final Path socket;
     private final DatabasesFile file;
     private final Consumer<String> say;
     private final Set<String> toldOf = new HashSet<>();
     private Optional<Endpoint> loaded = Optional.empty();
+    private Optional<FailedReload> failedReload = Optional.empty();
     private Optional<Console> pausing = Optional.empty();
     /** There while a pause may be ours. */
     private Optional<ResumeGuard> guard = Optional.empty();
+
+    private record FailedReload(String message, long atNanos) {}
 
     PgBouncer(Path socket, DatabasesFile file, Consumer<String> say) {
         this.socket = socket;
@@ -62,19 +67,49 @@ final class PgBouncer implements Pool {
     public boolean pointAt(Endpoint primary) throws IOException {
         if (file.pointAt(primary)) {
             loaded = Optional.empty();
+            failedReload = Optional.empty();
         }
         if (loaded.equals(Optional.of(primary))) {
             return false;
         }
-        try (Console console = Console.open(socket)) {
-            console.run("RELOAD");
-            tellOfOthers(console.run("SHOW DATABASES"), primary);
+        if (failedReload
+                .filter(last -> System.nanoTime() - last.atNanos() < BETWEEN_FAILED_RELOADS.toNanos())
+                .isEmpty()) {
+            failedReload = reload();
         }
+        List<Map<String, String>> databases;
+        try (Console console = Console.open(socket)) {
+            databases = console.run("SHOW DATABASES");
+        }
+        if (failedReload.isPresent()) {
+            String error = failedReload.get().message();
+            if (databases.stream().noneMatch(database -> leadsTo(database, primary))) {
+                throw new IOException(
+                        "PgBouncer could not reload its configuration, and no database points to the primary at "
+                                + primary.host() + ":" + primary.port() + " (" + error
+                                + "). Correct the error that PgBouncer's log names; the reload is retried");
+            }
+            say.accept("PgBouncer points to the primary, but reported an error while reloading: " + error);
+        }
+        tellOfOthers(databases, primary);
+        failedReload = Optional.empty();
         loaded = Optional.of(primary);
         return true;
     }
 
-    /** RELOAD does not say whether it has read the file. */
+    /** From version 1.25 on RELOAD reports an error, also when it has read the databases and only the TLS files are unusable. */
+    private Optional<FailedReload> reload() throws IOException {
+        try (Console console = Console.open(socket)) {
+            try {
+                console.run("RELOAD");
+                return Optional.empty();
+            } catch (ConsoleRefusal e) {
+                return Optional.of(new FailedReload(String.valueOf(e.getMessage()), System.nanoTime()));
+            }
+        }
+    }
+
+    /** Before version 1.25 RELOAD does not report whether it has read the file. */
     private void tellOfOthers(List<Map<String, String>> databases, Endpoint primary) {
         for (Map<String, String> database : databases) {
             String name = database.getOrDefault("name", "");

@@ -72,11 +72,26 @@ final class Steering {
 
     private void takeOver(Optional<WritableNode> primary) throws IOException {
         // PgBouncer does not start without its file.
-        if (primary.isPresent()) {
-            point(primary.get());
+        Optional<IOException> notPointed = primary.flatMap(this::tryToPoint);
+        try {
+            pool.takeOver();
+        } catch (IOException e) {
+            throw notPointed.orElse(e);
         }
-        pool.takeOver();
         isTakenOver = true;
+        if (notPointed.isPresent()) {
+            throw notPointed.get();
+        }
+    }
+
+    /** Returns the failure instead of throwing it, so that the caller can end a pause first. */
+    private Optional<IOException> tryToPoint(WritableNode primary) {
+        try {
+            point(primary);
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(e);
+        }
     }
 
     private void steer(WritableNode primary, long asked) throws IOException, InterruptedException {
@@ -85,9 +100,12 @@ final class Steering {
         if (isPauseOver && address.equals(primary.getPostgresAddress())) {
             resume();
         }
-        point(primary);
+        Optional<IOException> notPointed = tryToPoint(primary);
         if (isPauseOver && pause.isPresent()) {
             resume();
+        }
+        if (notPointed.isPresent()) {
+            throw notPointed.get();
         }
         if (asked == 0) {
             givenUp = 0;
