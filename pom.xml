@@ -54,7 +54,6 @@
     <junixsocket-annotations.version>1.8.7</junixsocket-annotations.version>
     <!-- Later ones do not resolve: a parent of theirs imports a BOM that was never published. -->
     <prometheus.version>1.8.0</prometheus.version>
-    <cron-utils.version>9.2.1</cron-utils.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.5.38</logback.version>
     <jspecify.version>1.0.0</jspecify.version>
@@ -191,11 +190,6 @@
         <version>${ratis.version}</version>
       </dependency>
 
-      <dependency>
-        <groupId>com.cronutils</groupId>
-        <artifactId>cron-utils</artifactId>
-        <version>${cron-utils.version}</version>
-      </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>

@@ -3,6 +3,7 @@ package io.quorate.agent.api;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.SettingsChange;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.postgres.Timetable;
 import io.quorate.agent.postgres.local.NodeSettings;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.SettingsCodec;
@@ -56,6 +57,7 @@ final class SettingsCalls {
                 .map(Member::id)
                 .toList();
         refuse(NodeSettings.refusals(wanted, servers.size() - 1));
+        refuse(Timetable.neverDue(state.postgresSettings().settings().parameters(), wanted.parameters()));
         TrySettingsRequest trial = TrySettingsRequest.newBuilder()
                 .addAllParameters(request.getParametersList())
                 .addAllHbaLines(request.getHbaLinesList())
