@@ -39,7 +39,8 @@ final class PatroniImport {
 
     Imported run() throws ConfigException {
         Entries file = YamlEntries.read(text, notes);
-        if (OF_A_NODE.stream().noneMatch(file::has)) {
+        // A file with only a bootstrap section is a node's file whose other settings come from the environment.
+        if (OF_A_NODE.stream().noneMatch(file::has) && !file.has("bootstrap")) {
             return ofAll(file);
         }
         known.environment().forEach((variable, value) -> {

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -23,6 +24,9 @@ final class YamlEntries {
     private static final int MOST_NODES = 10_000;
 
     private static final String MERGE = "<<";
+
+    /** Matches the start of a Jinja or Go template expression or statement in a line that is no comment. */
+    private static final Pattern PLACEHOLDER = Pattern.compile("^[^#]*\\{[{%]");
 
     private final String source;
     private final Notes notes;
@@ -55,10 +59,27 @@ final class YamlEntries {
             }
             return new Entries(entries);
         } catch (JsonProcessingException e) {
-            throw new ConfigException(List.of(source + ": not YAML: " + withoutText(e.getOriginalMessage())));
+            throw notYaml(text, e);
         } catch (IOException e) {
             throw new UncheckedIOException("reading from a string", e);
         }
+    }
+
+    private ConfigException notYaml(String text, JsonProcessingException cause) {
+        List<String> lines = text.lines().toList();
+        int failedAt = cause.getLocation() == null ? 0 : cause.getLocation().getLineNr();
+        // The parser may report the line of the last token before the one that it could not read.
+        for (int number = Math.max(1, failedAt); number <= Math.min(lines.size(), failedAt + 1); number++) {
+            if (PLACEHOLDER.matcher(lines.get(number - 1)).find()) {
+                return problem(
+                        number,
+                        "the file is a template with placeholders ({{ ... }} or {% ... %}): expected the rendered file that Patroni reads on the node");
+            }
+        }
+        // Jackson names the class and the content of the token that it found instead of a key.
+        return cause.getOriginalMessage().startsWith("Expected a field name")
+                ? problem(failedAt, "a list or a section is used as a key: expected the name of a setting")
+                : new ConfigException(List.of(source + ": not YAML: " + withoutText(cause.getOriginalMessage())));
     }
 
     private ConfigException problem(int line, String sentence) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.config.ConfigException;
 import io.quorate.consensus.model.PermanentSlot;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -235,5 +236,30 @@ class PatroniImportTest {
 
         assertThat(imported.settings().hbaLines()).isEmpty();
         assertThat(imported.remarks()).anyMatch(remark -> remark.contains("allowed are up to 16000"));
+    }
+
+    @Test
+    void a_template_is_refused_as_such() {
+        for (String line : List.of("name: {{ inventory_hostname }}", "{% if etcd %}", "name: {{ a }}-{{ b }}")) {
+            assertThat(Imports.problems("scope: shop\n" + line + "\n"))
+                    .singleElement()
+                    .asString()
+                    .startsWith("FILE:2: the file is a template");
+        }
+        assertThat(Imports.problems("? [secret]\n: 1\n"))
+                .singleElement()
+                .asString()
+                .contains("is used as a key")
+                .doesNotContain("org.", "secret");
+    }
+
+    @Test
+    void a_file_with_only_a_bootstrap_section_is_refused_with_the_missing_keys() {
+        assertThat(String.join("\n", Imports.problems("bootstrap:\n  dcs:\n    ttl: 30\n")))
+                .contains(
+                        "scope: is missing",
+                        "name: is missing",
+                        "postgresql.connect_address: is missing",
+                        "postgresql.data_dir: is missing");
     }
 }
