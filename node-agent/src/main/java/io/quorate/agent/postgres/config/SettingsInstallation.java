@@ -57,10 +57,14 @@ public final class SettingsInstallation {
             return on.shared().started();
         }
         // PostgreSQL refuses every reload, also the agent's, while a file has a name that it does not know.
-        List<String> problems = new SettingsTrial(on).problems(version.settings(), deadline);
+        SettingsTrial trial = new SettingsTrial(on);
+        List<String> problems = trial.problems(version.settings(), deadline);
         if (problems.isEmpty()) {
             on.shared().put(text);
             cedeTo(text);
+        } else if (trial.areOfOwnFiles(problems, deadline)) {
+            // A refusal would be permanent. This version is tried again until the file has been corrected.
+            throw new OperationFailed("a configuration file of this node is invalid: " + String.join("; ", problems));
         } else {
             on.shared().refuse(text, String.join("; ", problems));
         }

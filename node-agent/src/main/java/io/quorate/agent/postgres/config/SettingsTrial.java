@@ -42,6 +42,12 @@ public final class SettingsTrial {
         }
     }
 
+    /** Returns whether this node's own files, such as postgresql.auto.conf, cause these problems even without any cluster-wide parameter. */
+    boolean areOfOwnFiles(List<String> found, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        return problems(PostgresSettings.NONE, deadline).containsAll(found);
+    }
+
     /** Whether the programs of another major release would take the configuration that this node has. */
     public List<String> problemsWith(PostgresPrograms programs, int release, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.fencing.StandingFence;
@@ -210,6 +211,23 @@ class NodeSettingsIT {
         } catch (SQLException e) {
             return String.valueOf(e.getMessage());
         }
+    }
+
+    @Test
+    void a_damaged_file_of_the_node_is_not_blamed_on_the_cluster_wide_parameters() throws Exception {
+        Path file = a.dataFile("postgresql.auto.conf");
+        byte[] sound = Files.readAllBytes(file);
+        SettingsVersion version = version(1, Map.of("work_mem", "7MB"));
+        Files.write(file, new byte[100]);
+
+        assertThatThrownBy(() -> apply(version)).hasMessageContaining("postgresql.auto.conf");
+        assertThat(a.server().problems()).noneMatch(problem -> problem.contains("cluster's settings"));
+
+        Files.write(file, sound);
+        apply(version);
+
+        assertThat(show("work_mem")).isEqualTo("7MB");
+        assertThat(a.server().problems()).isEmpty();
     }
 
     @Test
