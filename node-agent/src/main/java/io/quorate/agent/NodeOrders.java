@@ -55,6 +55,11 @@ final class NodeOrders implements ServerOrders, AutoCloseable {
     }
 
     @Override
+    public CompletableFuture<ActionResult<String>> createStanza(Consumer<String> phases) {
+        return backups.createStanza(phases);
+    }
+
+    @Override
     public CompletableFuture<ActionResult<String>> prove(Consumer<String> phases) {
         return backups.prove(phases);
     }

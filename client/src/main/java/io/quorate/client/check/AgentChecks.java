@@ -107,20 +107,25 @@ final class AgentChecks {
                 return unknown(told, "server");
             }
             ArchiverFigures archiver = told.getServer().getArchiver();
-            if (!archiver.getEnabled()) {
-                return Judgement.ok("archives nothing");
-            }
             boolean isPrimary = told.getNode().equals(status.getPrimary());
+            List<String> alarms = BackupState.of(status)
+                    .filter(state -> isPrimary)
+                    .map(BackupState::alarms)
+                    .orElse(List.of());
+            if (alarms.contains("archive_gap")) {
+                return Judgement.critical("WAL is missing from the archive");
+            }
+            if (!archiver.getEnabled()) {
+                return alarms.contains("archiving_off")
+                        ? Judgement.warning("archive_mode is off, although backups are configured")
+                        : Judgement.ok("archives nothing");
+            }
             String waiting = BackupState.archiveLag(status)
                             .filter(bytes -> isPrimary)
                             .map(bytes -> "the archive lacks " + Unit.BYTES.text(bytes) + "; ")
                             .orElse("")
                     + archiver.getReady() + " segments wait for the archiver";
-            if (isPrimary
-                    && !archiver.getFailing()
-                    && BackupState.of(status)
-                            .filter(state -> state.alarms().contains("archive_stuck"))
-                            .isPresent()) {
+            if (!archiver.getFailing() && alarms.contains("archive_stuck")) {
                 return Judgement.by(thresholds, archiver.getReady(), waiting + ", which hangs")
                         .atLeast(Verdict.WARNING);
             }

@@ -14,7 +14,16 @@ import java.util.Set;
 /** Checks with one answer for all nodes. What no majority has confirmed is not known, except that there is none. */
 final class ClusterChecks {
     private static final Judgement UNCONFIRMED = Judgement.unknown("no majority of the voters answers");
-    private static final Set<String> NOT_RESTORABLE = Set.of("proof_failed", "backup_overdue", "repository_full");
+    private static final Set<String> NOT_RESTORABLE = Set.of(
+            "proof_failed",
+            "backup_overdue",
+            "repository_full",
+            "backup_damaged",
+            "backup_missing",
+            "archiving_off",
+            "archive_gap",
+            "repository_unavailable",
+            "repository_outdated");
 
     private ClusterChecks() {}
 
@@ -89,6 +98,9 @@ final class ClusterChecks {
             return alarms.stream().anyMatch(NOT_RESTORABLE::contains)
                     ? Judgement.critical(text)
                     : Judgement.warning(text);
+        }
+        if (state.areWanted() && !BackupState.isReportedByPrimary(status)) {
+            return Judgement.unknown("no primary reports on the backups; " + state.words());
         }
         boolean isUnproved = state.areWanted()
                 && (state.backupAge().isEmpty() || state.proofAge().isEmpty());

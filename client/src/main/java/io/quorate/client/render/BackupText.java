@@ -29,16 +29,16 @@ public final class BackupText {
                         new Cell(Quantities.bytes(backup.getStoredBytes())),
                         new Cell(remark(backup)))));
         String proof = backups.getProvedLabel().isEmpty()
-                ? "No backup was proved yet: 'clusterctl backup verify' restores the newest for a trial\n"
+                ? "No backup in this list was verified: 'clusterctl backup verify' restores the newest for a trial\n"
                 : "Last proved: " + backups.getProvedLabel() + ", " + clock.apply(backups.getProvedAtMs()) + "\n";
         return table.render() + proof;
     }
 
     private static String remark(Backup backup) {
         if (backup.getDamaged()) {
-            return "has pages with wrong checksums";
+            return backup.getDamage().isEmpty() ? "has pages with wrong checksums" : "damaged: " + backup.getDamage();
         }
-        return backup.getFormer() ? "of before an upgrade or a restore" : "-";
+        return backup.getFormer() ? "of replaced data" : "-";
     }
 
     /** One object. */

@@ -51,9 +51,16 @@ public record BackupState(
                 .filter(MemberStatus::getReachable)
                 .map(MemberStatus::getStatus)
                 .toList();
+        // A former primary's last report may describe a repository that has changed since.
+        List<MemberStatus> primary = present.stream()
+                .filter(member -> member.getMember().getName().equals(status.getPrimary()))
+                .toList();
         return new BackupState(
                 heard.stream().anyMatch(node -> node.getBackups().getWanted()),
-                least(present, BackupFigures::hasBackupAgeMs, BackupFigures::getBackupAgeMs),
+                least(
+                        primary.isEmpty() ? present : primary,
+                        BackupFigures::hasBackupAgeMs,
+                        BackupFigures::getBackupAgeMs),
                 least(present, BackupFigures::hasProofAgeMs, BackupFigures::getProofAgeMs),
                 least(present, BackupFigures::hasDumpAgeMs, BackupFigures::getDumpAgeMs),
                 archiveLag(status),
@@ -73,6 +80,14 @@ public record BackupState(
                 .filter(member -> isKnown.test(member.getStatus().getBackups()))
                 .map(member -> age.applyAsLong(member.getStatus().getBackups()) + member.getAgeMs())
                 .min(Long::compareTo);
+    }
+
+    /** Returns whether the primary currently reports on backups. Only the primary inspects the backups and the archive. */
+    public static boolean isReportedByPrimary(ClusterStatus status) {
+        return status.getMembersList().stream()
+                .anyMatch(member -> member.getReachable()
+                        && member.getMember().getName().equals(status.getPrimary())
+                        && member.getStatus().hasBackups());
     }
 
     /** Bytes of the primary's WAL that its archive lacks; empty without one, and when that is not known. */

@@ -13,6 +13,7 @@ import io.quorate.proto.v1.UpgradeProgress;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** The cluster's backups, on request. Never blocks. */
 final class BackupCalls {
@@ -45,6 +46,7 @@ final class BackupCalls {
         known.proved()
                 .ifPresent(proof -> reply.setProvedLabel(proof.label())
                         .setProvedAtMs(proof.at().toEpochMilli()));
+        known.externalHost().ifPresent(reply::setExternalHost);
         for (StoredBackup backup : known.all()) {
             reply.addBackups(Backup.newBuilder()
                     .setLabel(backup.label())
@@ -54,6 +56,7 @@ final class BackupCalls {
                     .setDatabaseBytes(backup.databaseBytes())
                     .setStoredBytes(backup.storedBytes())
                     .setDamaged(backup.isDamaged())
+                    .setDamage(known.damage().getOrDefault(backup.label(), ""))
                     .setFormer(backup.isFormer() || !present.equals(Optional.of(backup.system()))));
         }
         return reply.build();
@@ -70,11 +73,7 @@ final class BackupCalls {
             if (!request.getProve() && !views.now().primary().equals(Optional.of(self))) {
                 throw Refusals.refused(self + " is not the primary: only the primary's data are backed up");
             }
-            commands.noteOrder(request.getProve() ? "proves the newest backup" : "makes a backup", name);
-            CompletableFuture<Void> unused = (request.getProve()
-                            ? orders.prove(caller::tell)
-                            : orders.backUp(
-                                    request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), caller::tell))
+            CompletableFuture<Void> unused = start(request, type, name, caller::tell)
                     .thenAccept(result -> {
                         if (result instanceof ActionResult.Done<String> done) {
                             caller.tell(done.value());
@@ -84,5 +83,19 @@ final class BackupCalls {
         } catch (RuntimeException e) {
             Answers.fail(caller.observer(), "RunBackup", e);
         }
+    }
+
+    private CompletableFuture<ActionResult<String>> start(
+            RunBackupRequest request, String type, String requester, Consumer<String> phases) {
+        if (request.getProve()) {
+            commands.noteOrder("proves the newest backup", requester);
+            return orders.prove(phases);
+        }
+        if (request.getCreateStanza()) {
+            commands.noteOrder("creates the backup stanza if it is missing", requester);
+            return orders.createStanza(phases);
+        }
+        commands.noteOrder("makes a backup", requester);
+        return orders.backUp(request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), phases);
     }
 }

@@ -39,6 +39,11 @@ public interface ServerOrders {
         return CompletableFuture.completedFuture(ActionResult.failed(NOTHING));
     }
 
+    /** Creates the backup stanza if it does not exist. Completes with a description of what was done. */
+    default CompletableFuture<ActionResult<String>> createStanza(Consumer<String> phases) {
+        return CompletableFuture.completedFuture(ActionResult.failed(NOTHING));
+    }
+
     /** Restores the newest one for a trial. Done with what was proved, for people. */
     default CompletableFuture<ActionResult<String>> prove(Consumer<String> phases) {
         return CompletableFuture.completedFuture(ActionResult.failed(NOTHING));

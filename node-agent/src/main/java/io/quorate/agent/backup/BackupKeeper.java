@@ -54,6 +54,7 @@ public final class BackupKeeper implements AutoCloseable {
         BackupKeeper keeper = new BackupKeeper(self, log, board, server);
         if (keeper.schedule.isPresent()) {
             keeper.schedule.get().tidy();
+            keeper.schedule.get().announce(keeper.plan(BackupPlan::of).isPresent());
             ScheduledFuture<?> unused = keeper.thread.scheduleWithFixedDelay(
                     keeper::look, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
@@ -120,6 +121,11 @@ public final class BackupKeeper implements AutoCloseable {
      */
     public CompletableFuture<ActionResult<String>> backUp(Optional<String> type, Consumer<String> phases) {
         return withPlan(plan -> schedule.orElseThrow().backUp(duties(), plan, type, phases));
+    }
+
+    /** Creates the stanza if it does not exist. */
+    public CompletableFuture<ActionResult<String>> createStanza(Consumer<String> phases) {
+        return withPlan(plan -> schedule.orElseThrow().createStanza(plan, phases));
     }
 
     /** Restores the newest one for a trial. */

@@ -2,14 +2,15 @@ package io.quorate.agent.backup;
 
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
+import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.DumpPlan;
+import io.quorate.agent.postgres.FailedVerification;
 import io.quorate.agent.postgres.KnownBackups;
-import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.agent.postgres.RepositoryHealth;
 import io.quorate.agent.postgres.local.ServerBackups;
 import io.quorate.consensus.model.ClusterState;
-import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +19,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -29,6 +31,7 @@ import java.util.stream.Stream;
  */
 final class BackupSchedule implements AutoCloseable {
     private static final Duration LONGEST_STALL = Duration.ofHours(2);
+    private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final Duration AFTER_PROOF = Duration.ofMinutes(10);
 
@@ -37,7 +40,11 @@ final class BackupSchedule implements AutoCloseable {
     private final Chore proofs;
     private final Chore dumps;
     private final ArchiveWait archive = new ArchiveWait();
-    private volatile Optional<Stock> stock = Optional.empty();
+    private final RepositoryMonitor repository;
+    private final FailedVerifications failures;
+    /** The newest sound backup at the last check. A new one is a reason to repeat a failed verification at once. */
+    private Optional<String> newestBackup = Optional.empty();
+
     private volatile Optional<Instant> lastDump = Optional.empty();
     /** What was learnt under other ones counts no more. */
     private volatile String circumstances = "";
@@ -45,6 +52,8 @@ final class BackupSchedule implements AutoCloseable {
     /** @param whenEnded is told when work has ended, on the thread of that */
     BackupSchedule(ServerBackups server, Runnable whenEnded) {
         this.server = server;
+        this.repository = new RepositoryMonitor(server, whenEnded);
+        this.failures = new FailedVerifications(server);
         this.backups =
                 new Chore("backup", new Chore.Patience(SOON, Duration.ofMinutes(10), 1), System::nanoTime, whenEnded);
         this.proofs = new Chore(
@@ -62,20 +71,41 @@ final class BackupSchedule implements AutoCloseable {
         }
     }
 
+    /** Reports that backups are configured before anything else is known, so that a restart of all agents does not read as "no backups". */
+    void announce(boolean areWanted) {
+        server.report(
+                new BackupReport(
+                        areWanted,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        Set.of()),
+                List.of(),
+                List.of());
+    }
+
     /** On one thread. */
     void look(Duties duties, Optional<BackupPlan> plan, Optional<DumpPlan> ofDumps, Instant now) throws IOException {
         notice(duties);
         ZoneId zone = ZoneId.systemDefault();
+        repository.check(duties, plan, circumstances);
         if (duties.isPrimary()) {
-            plan.filter(wanted -> backups.hasFailed()
-                            || stock.map(known -> known.isLookDue(now, zone)).orElse(true))
+            plan.filter(wanted -> repository
+                            .health()
+                            .filter(known -> backups.hasFailed()
+                                    || known.dueBackup(wanted, now, zone).isPresent())
+                            .isPresent())
                     .ifPresent(wanted -> backups.offer(keeping(duties, wanted, Optional.empty())));
             ofDumps.filter(wanted -> wanted.isDue(lastDump, now, zone))
                     .ifPresent(wanted -> dumps.offer(dumping(wanted)));
         }
         Optional<Instant> own = server.lastProof()
                 .filter(proof -> duties.state().systemIdentifier().equals(Optional.of(proof.system())))
-                .map(KnownBackups.Proof::at);
+                .filter(proof -> !repository.lacks(proof.label()))
+                .map(KnownBackups.Proof::at)
+                .filter(time -> time.isBefore(now.plus(CLOCK_TOLERANCE)));
         Optional<Duration> ofOthers = duties.proofOfOthers();
         if (plan.isEmpty()
                 || ofOthers.filter(age -> !proofs.hasFailedWithin(age)).isPresent()) {
@@ -83,11 +113,19 @@ final class BackupSchedule implements AutoCloseable {
         }
         Optional<Instant> proved =
                 Stream.concat(own.stream(), ofOthers.map(now::minus).stream()).max(Instant::compareTo);
+        failures.update(duties, plan.isPresent(), now);
         if (duties.isProver() && duties.isThereBackup()) {
-            plan.filter(wanted -> proofs.hasFailed() || wanted.isProofDue(proved, now, zone))
+            Optional<String> newest = repository.report(duties, now).newestBackup();
+            if (newest.isPresent() && !newest.equals(newestBackup)) {
+                newestBackup = newest;
+                proofs.retrySoon();
+            }
+            plan.filter(wanted -> proofs.hasFailed() || failures.any() || wanted.isProofDue(proved, now, zone))
                     .ifPresent(wanted -> proofs.offer(proving(wanted)));
         }
-        tell(plan.isPresent(), own, alarms(duties, proved, now), now);
+        RepositoryFindings findings =
+                repository.findings(proved, backups.alarm().isPresent(), now);
+        tell(duties, plan.isPresent(), own, alarms(duties, findings, proved, now), findings.notes(), now);
     }
 
     private synchronized void notice(Duties duties) throws IOException {
@@ -98,28 +136,39 @@ final class BackupSchedule implements AutoCloseable {
                 : "";
         if (present.isEmpty() || !present.equals(circumstances)) {
             circumstances = present;
-            stock = Optional.empty();
             lastDump = Optional.empty();
             backups.forget();
             dumps.forget();
         }
     }
 
-    private Map<BackupAlarm, String> alarms(Duties duties, Optional<Instant> proved, Instant now) throws IOException {
+    private Map<BackupAlarm, String> alarms(
+            Duties duties, RepositoryFindings findings, Optional<Instant> proved, Instant now) throws IOException {
         Map<BackupAlarm, String> all = new EnumMap<>(BackupAlarm.class);
         archive.see(duties.isPrimary() ? server.firstUnarchived() : Optional.empty(), System.nanoTime())
                 .ifPresent(why -> all.put(BackupAlarm.ARCHIVE_STUCK, why));
-        stock.ifPresent(known -> all.putAll(known.alarms(proved, now, ZoneId.systemDefault())));
+        all.putAll(findings.alarms());
+        repository.stock().ifPresent(known -> all.putAll(known.alarms(proved, now, ZoneId.systemDefault())));
         backups.alarm().ifPresent(why -> {
             boolean isFull = why.contains("No space left") || why.contains("quota exceeded");
             all.put(isFull ? BackupAlarm.REPOSITORY_FULL : BackupAlarm.BACKUP_FAILED, why);
         });
         proofs.alarm().ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
+        failures.alarm(duties).ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
         dumps.alarm().ifPresent(why -> all.put(BackupAlarm.DUMP_FAILED, why));
         return all;
     }
 
-    private void tell(boolean areWanted, Optional<Instant> proved, Map<BackupAlarm, String> alarms, Instant now) {
+    private void tell(
+            Duties duties,
+            boolean areWanted,
+            Optional<Instant> proved,
+            Map<BackupAlarm, String> alarms,
+            List<String> notes,
+            Instant now) {
+        Optional<Stock> stock = repository.stock();
+        RepositoryReport seen = repository.report(duties, now);
+        Optional<FailedVerification> failure = failures.own();
         Function<Instant, Duration> age = time -> time.isAfter(now) ? Duration.ZERO : Duration.between(time, now);
         BackupReport report = new BackupReport(
                 areWanted,
@@ -130,12 +179,19 @@ final class BackupSchedule implements AutoCloseable {
                 Stream.of(backups, proofs, dumps)
                         .flatMap(chore -> chore.progress().stream())
                         .toList(),
-                alarms.keySet());
+                alarms.keySet(),
+                new RepositoryReport(
+                        seen.stanzaId(),
+                        seen.newestBackup(),
+                        seen.lastSegment(),
+                        failure.map(FailedVerification::at).map(age),
+                        failure.filter(FailedVerification::suspendsExpiry).isPresent()));
         server.report(
                 report,
                 alarms.entrySet().stream()
                         .map(each -> each.getKey().problem(each.getValue()))
-                        .toList());
+                        .toList(),
+                notes);
     }
 
     /** @param type full, diff or incr; empty for the one that is due, if any */
@@ -144,16 +200,33 @@ final class BackupSchedule implements AutoCloseable {
         return backups.order(keeping(duties, plan, type), phases);
     }
 
+    CompletableFuture<ActionResult<String>> createStanza(BackupPlan plan, Consumer<String> phases) {
+        return backups.order(
+                unused -> {
+                    String done = server.createStanza(plan, LONGEST_STALL);
+                    repository.inspectSoon();
+                    return Optional.of(done);
+                },
+                phases);
+    }
+
     CompletableFuture<ActionResult<String>> prove(BackupPlan plan, Consumer<String> phases) {
         return proofs.order(proving(plan), phases);
     }
 
     private Chore.Work keeping(Duties duties, BackupPlan plan, Optional<String> type) {
-        return phases -> server.keep(plan, duties.earlierSystems(), type, watcher(plan, phases), LONGEST_STALL);
+        return phases -> {
+            try {
+                return server.keep(plan, duties.earlierSystems(), type, watcher(plan, phases), LONGEST_STALL);
+            } catch (IOException e) {
+                repository.inspectSoon();
+                throw e;
+            }
+        };
     }
 
     private ServerBackups.Watcher watcher(BackupPlan plan, Consumer<String> phases) {
-        String begun = circumstances;
+        Consumer<RepositoryHealth> results = repository.receiver(plan);
         return new ServerBackups.Watcher() {
             @Override
             public void phase(String words) {
@@ -161,19 +234,10 @@ final class BackupSchedule implements AutoCloseable {
             }
 
             @Override
-            public void seen(List<StoredBackup> present) {
-                Optional<Long> free = plan.repository()
-                        .map(File::new)
-                        .filter(File::isDirectory)
-                        .map(File::getUsableSpace);
-                learn(begun, new Stock(plan, present, free, Instant.now()));
+            public void inspected(RepositoryHealth health) {
+                results.accept(health);
             }
         };
-    }
-
-    /** A tablespace may have been made while the backup was. */
-    private synchronized void learn(String begun, Stock seen) {
-        stock = begun.equals(circumstances) ? Optional.of(seen) : Optional.empty();
     }
 
     private Chore.Work proving(BackupPlan plan) {
@@ -197,5 +261,6 @@ final class BackupSchedule implements AutoCloseable {
     @Override
     public void close() {
         Stream.of(backups, proofs, dumps).forEach(Chore::close);
+        repository.close();
     }
 }

@@ -135,6 +135,11 @@ final class Chore implements AutoCloseable {
         failure = Optional.empty();
     }
 
+    /** Ends the pause after a failure, because its cause may be gone. */
+    synchronized void retrySoon() {
+        failedAt = nanoTime.getAsLong() - patience.longest().toNanos();
+    }
+
     /** Its last work has failed. */
     synchronized boolean hasFailed() {
         return failure.isPresent();

@@ -2,6 +2,7 @@ package io.quorate.agent.backup;
 
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.DatabaseReplacement;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -24,6 +26,8 @@ import java.util.stream.Collectors;
 record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses) {
     /** A node that is away for so long gives the proof up to the next one. */
     private static final Duration AWAY = Duration.ofMinutes(1);
+
+    private static final Duration REPORTING = Duration.ofSeconds(5);
 
     /** Backups and dumps are the primary's. */
     boolean isPrimary() {
@@ -74,6 +78,24 @@ record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses)
         return seen.status().systemIdentifier().equals(state.systemIdentifier())
                 ? which.apply(seen.status().remarks().backups()).map(seen.age()::plus)
                 : Optional.empty();
+    }
+
+    /** Returns the backup reports of the other nodes that are up to date, with their ages. */
+    Map<NodeId, SeenStatus> reportingPeers() {
+        Map<NodeId, SeenStatus> peers = new TreeMap<>(statuses);
+        peers.remove(self);
+        peers.values()
+                .removeIf(seen -> !seen.isFresh(REPORTING)
+                        || !seen.status().remarks().backups().areWanted());
+        return peers;
+    }
+
+    /** Returns what the primary sees in the repository, if it is another node and has found this stanza. */
+    Optional<RepositoryReport> repositoryOfPrimary(String stanzaId) {
+        return primary()
+                .map(reportingPeers()::get)
+                .map(seen -> seen.status().remarks().backups().repository())
+                .filter(report -> report.stanzaId().equals(Optional.of(stanzaId)));
     }
 
     /** Identifiers of the database systems that the cluster had before, unsigned. */

@@ -18,20 +18,16 @@ import java.util.Optional;
  * @param present backups of the present data, oldest first
  * @param free bytes; empty where that is not known
  */
-record Stock(BackupPlan plan, List<StoredBackup> present, Optional<Long> free, Instant seenAt) {
-    /** Somebody may have removed backups, or filled the repository. */
-    private static final Duration GOOD_FOR = Duration.ofMinutes(10);
-
+record Stock(BackupPlan plan, List<StoredBackup> present, Optional<Long> free) {
     private static final Duration BACKUP_GRACE = Duration.ofHours(1);
     private static final Duration PROOF_GRACE = Duration.ofDays(1);
 
-    boolean isLookDue(Instant now, ZoneId zone) {
-        return Duration.between(seenAt, now).abs().compareTo(GOOD_FOR) >= 0
-                || plan.due(present, now, zone).isPresent();
-    }
-
+    /** Returns the end of the newest sound backup. */
     Optional<Instant> newest() {
-        return present.stream().map(StoredBackup::end).max(Instant::compareTo);
+        return present.stream()
+                .filter(backup -> !backup.isDamaged())
+                .map(StoredBackup::end)
+                .max(Instant::compareTo);
     }
 
     /** @param proved when any node has last proved one */
@@ -48,7 +44,8 @@ record Stock(BackupPlan plan, List<StoredBackup> present, Optional<Long> free, I
         plan.due(present, now.minus(grace), zone)
                 .ifPresent(type -> found.put(
                         BackupAlarm.BACKUP_OVERDUE,
-                        "the " + type + " one is missing, the newest ended at " + newest().orElseThrow()));
+                        "the " + type + " one is missing, the newest ended at "
+                                + present.get(present.size() - 1).end()));
         if (plan.isProofDue(proved.or(() -> Optional.of(present.get(0).end())), now.minus(PROOF_GRACE), zone)) {
             found.put(
                     BackupAlarm.PROOF_OVERDUE,

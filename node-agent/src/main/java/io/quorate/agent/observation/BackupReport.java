@@ -9,7 +9,7 @@ import java.util.Set;
  * What a node knows of the cluster's backups, some seconds ago at most. What it does not know is empty.
  *
  * @param areWanted the settings of all nodes ask for backups
- * @param backupAge since the end of the newest backup of the present data; the primary knows it
+ * @param backupAge since the end of the newest sound backup of the present data; the primary knows it
  * @param proofAge since this node has last proved one of those
  * @param dumpAge since the beginning of the newest dump; the primary knows it
  * @param repositoryFree bytes, where the repository is a directory; the primary knows it
@@ -22,12 +22,25 @@ public record BackupReport(
         Optional<Duration> dumpAge,
         Optional<Long> repositoryFree,
         List<String> work,
-        Set<BackupAlarm> alarms) {
+        Set<BackupAlarm> alarms,
+        RepositoryReport repository) {
     public static final BackupReport NONE = new BackupReport(
             false, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), List.of(), Set.of());
 
     public BackupReport {
         work = List.copyOf(work);
         alarms = Set.copyOf(alarms);
+    }
+
+    /** Creates the report of a node that has not inspected the repository. */
+    public BackupReport(
+            boolean areWanted,
+            Optional<Duration> backupAge,
+            Optional<Duration> proofAge,
+            Optional<Duration> dumpAge,
+            Optional<Long> repositoryFree,
+            List<String> work,
+            Set<BackupAlarm> alarms) {
+        this(areWanted, backupAge, proofAge, dumpAge, repositoryFree, work, alarms, RepositoryReport.NONE);
     }
 }

@@ -30,7 +30,12 @@ final class Backups {
                         seen.status().systemIdentifier().equals(view.state().systemIdentifier()))
                 .toList();
         json.put("wanted", heard.stream().anyMatch(status -> report(status).areWanted()));
-        least(present, BackupReport::backupAge).ifPresent(age -> json.put("backup_age_ms", age));
+        // A former primary's last report may describe a repository that has changed since.
+        List<SeenStatus> primary = present.stream()
+                .filter(seen -> view.primary().equals(Optional.of(seen.status().node())))
+                .toList();
+        least(primary.isEmpty() ? present : primary, BackupReport::backupAge)
+                .ifPresent(age -> json.put("backup_age_ms", age));
         least(present, BackupReport::proofAge).ifPresent(age -> json.put("proof_age_ms", age));
         least(present, BackupReport::dumpAge).ifPresent(age -> json.put("dump_age_ms", age));
         view.primary()

@@ -23,6 +23,9 @@ final class Discretion {
             Pattern.compile("((?:slot )?[A-Za-z0-9_.]+) is .*, and .* after a restart.*", Pattern.DOTALL);
 
     private static final List<String> BEGINNINGS = List.of(
+            // A backup's label and the paths of relation files consist of times and OIDs.
+            Pattern.quote(BackupAlarm.BACKUP_DAMAGED.problem(""))
+                    + "[0-9FDI_-]+ [a-zA-Z ]+?( in (base|global|pg_tblspc)/[\\w./, ]+)?$",
             "[a-z ]{1,30} failed(?=: )",
             "PostgreSQL (says|does not answer|gets no write onto its disk|has no free connection for clients)",
             "PostgreSQL runs, and does not say how it is",

@@ -2,6 +2,7 @@ package io.quorate.agent.peer;
 
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
+import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.proto.v1.BackupFigures;
 import java.time.Duration;
 import java.util.Arrays;
@@ -22,7 +23,12 @@ final class BackupReportCodec {
         report.proofAge().map(Duration::toMillis).ifPresent(message::setProofAgeMs);
         report.dumpAge().map(Duration::toMillis).ifPresent(message::setDumpAgeMs);
         report.repositoryFree().ifPresent(message::setRepositoryFreeBytes);
-        return message.build();
+        RepositoryReport repository = report.repository();
+        repository.stanzaId().ifPresent(message::setStanzaId);
+        repository.newestBackup().ifPresent(message::setNewestBackup);
+        repository.lastSegment().ifPresent(message::setLastSegment);
+        repository.failedVerificationAge().map(Duration::toMillis).ifPresent(message::setFailedVerificationAgeMs);
+        return message.setSuspendsExpiry(repository.suspendsExpiry()).build();
     }
 
     /** The alarm of a later release is passed over: it is among the node's problems, too. */
@@ -36,7 +42,17 @@ final class BackupReportCodec {
                 message.getWorkList(),
                 Arrays.stream(BackupAlarm.values())
                         .filter(alarm -> message.getAlarmsList().contains(alarm.word()))
-                        .collect(Collectors.toSet()));
+                        .collect(Collectors.toSet()),
+                new RepositoryReport(
+                        matching(message.getStanzaId(), "[0-9a-f-]{36}"),
+                        matching(message.getNewestBackup(), "[0-9]{8}-[0-9]{6}F(_[0-9]{8}-[0-9]{6}[DI])?"),
+                        matching(message.getLastSegment(), "[0-9A-F]{24}"),
+                        age(message.hasFailedVerificationAgeMs(), message.getFailedVerificationAgeMs()),
+                        message.getSuspendsExpiry()));
+    }
+
+    private static Optional<String> matching(String text, String pattern) {
+        return text.matches(pattern) ? Optional.of(text) : Optional.empty();
     }
 
     private static Optional<Duration> age(boolean isKnown, long milliseconds) {

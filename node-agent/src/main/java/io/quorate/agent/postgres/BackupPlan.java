@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -7,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -137,6 +139,23 @@ public record BackupPlan(
                 && config.equals(Optional.ofNullable(parameters.get(CONFIG)));
     }
 
+    /** Identifies the stanza and its repository among the nodes, without disclosing a path. */
+    public String stanzaId() {
+        String location = repository
+                .map(directory -> directory.replaceAll("/+", "/").replaceFirst("/$", ""))
+                .orElse("config " + config.orElse(""));
+        return UUID.nameUUIDFromBytes((stanza + " " + location).getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
+
+    /** Returns whether the other plan may name the same stanza. A configuration file can point to any directory. */
+    public boolean mayShareStanzaWith(BackupPlan other) {
+        return stanza.equals(other.stanza)
+                && (repository.isEmpty()
+                        || other.repository.isEmpty()
+                        || stanzaId().equals(other.stanzaId()));
+    }
+
     /** What every call of pgBackRest is given, to find the backups. */
     public List<String> whereabouts() {
         List<String> options = new ArrayList<>(List.of("--stanza=" + stanza));
@@ -156,17 +175,16 @@ public record BackupPlan(
     }
 
     /**
-     * Whether the next backup may have old ones removed. Who looks for the right moment restores more than once, and each restore is followed by a
-     * full backup: those of before stay until the present data have enough of their own.
+     * Returns whether old backups may expire. An operator who searches for the right time restores more than once, and each restore is followed by
+     * a full backup. The backups of earlier data therefore stay until the current data have enough sound backups of their own.
      *
-     * @param all that the repository has before it
+     * @param all the backups in the repository, including the one that was just made
      */
-    public boolean mayExpire(List<StoredBackup> all, String nextType) {
+    public boolean mayExpire(List<StoredBackup> all) {
         long own = all.stream()
-                .filter(backup -> backup.isFull() && !backup.isFormer())
+                .filter(backup -> backup.isFull() && !backup.isFormer() && !backup.isDamaged())
                 .count();
-        long after = own == 0 || nextType.equals(StoredBackup.FULL) ? own + 1 : own;
-        return all.stream().noneMatch(StoredBackup::isFormer) || after >= Math.max(USUAL_KEEP, keep.orElse(0));
+        return all.stream().noneMatch(StoredBackup::isFormer) || own >= Math.max(USUAL_KEEP, keep.orElse(0));
     }
 
     /** Whether a proof is due. */

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -9,10 +10,14 @@ import java.util.Optional;
  *
  * @param all oldest first
  * @param proved the last one that this node has restored for a trial
+ * @param damage what is wrong with each damaged backup, by label
+ * @param externalHost the repository host, if the agent cannot start backups there
  */
-public record KnownBackups(List<StoredBackup> all, Optional<Proof> proved) {
+public record KnownBackups(
+        List<StoredBackup> all, Optional<Proof> proved, Map<String, String> damage, Optional<String> externalHost) {
     public KnownBackups {
         all = List.copyOf(all);
+        damage = Map.copyOf(damage);
     }
 
     /**

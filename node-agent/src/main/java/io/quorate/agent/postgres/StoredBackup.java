@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres;
 
 import io.quorate.consensus.model.WalPosition;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -14,7 +15,7 @@ import java.util.Optional;
  * @param walEnd up to where WAL belongs to it; empty where an old pgBackRest has made it
  * @param databaseBytes size of the data
  * @param storedBytes what it takes in the repository, besides those that it builds on
- * @param isDamaged pages of it had wrong checksums
+ * @param isDamaged it has invalid page checksums or lacks files, or it depends on such a file of a prior backup
  */
 public record StoredBackup(
         String label,
@@ -28,6 +29,19 @@ public record StoredBackup(
         long storedBytes,
         boolean isDamaged) {
     public static final String FULL = "full";
+
+    /** Allows for the difference between the clocks of the nodes. */
+    private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
+
+    /** Returns whether a wrong clock has dated the backup, so that its age is unknown. */
+    public boolean isInFuture(Instant now) {
+        return end.isAfter(now.plus(CLOCK_TOLERANCE));
+    }
+
+    /** Returns the same backup, marked as damaged. */
+    public StoredBackup damaged() {
+        return new StoredBackup(label, type, system, isFormer, start, end, walEnd, databaseBytes, storedBytes, true);
+    }
 
     public boolean isFull() {
         return type.equals(FULL);

@@ -25,7 +25,7 @@ class StockTest {
                 .orElseThrow();
         StoredBackup full =
                 new StoredBackup("F", "full", 7, false, MADE, MADE.plusSeconds(600), Optional.empty(), 900, 100, false);
-        return new Stock(plan, List.of(full), Optional.of(free), MADE.plusSeconds(600));
+        return new Stock(plan, List.of(full), Optional.of(free));
     }
 
     private static Set<BackupAlarm> alarms(long free, Optional<Instant> proved, String now) {
@@ -51,10 +51,12 @@ class StockTest {
     }
 
     @Test
-    void the_repository_is_left_in_peace_for_ten_minutes() {
-        assertThat(stock(100).isLookDue(MADE.plusSeconds(1_199), ZoneOffset.UTC))
-                .isFalse();
-        assertThat(stock(100).isLookDue(MADE.plusSeconds(1_200), ZoneOffset.UTC))
-                .isTrue();
+    void a_damaged_backup_is_not_the_last_backup() {
+        Stock sound = stock(100);
+        StoredBackup damaged = sound.present().get(0).damaged();
+
+        assertThat(sound.newest()).contains(MADE.plusSeconds(600));
+        assertThat(new Stock(sound.plan(), List.of(damaged), Optional.empty()).newest())
+                .isEmpty();
     }
 }

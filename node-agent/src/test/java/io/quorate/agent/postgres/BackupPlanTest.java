@@ -151,10 +151,10 @@ class BackupPlanTest {
     @Test
     void backups_of_before_a_restore_stay_until_there_are_enough_new_ones() {
         StoredBackup own = backup("full", "2026-12-20T01:00:00Z");
-        assertThat(plan().mayExpire(List.of(own), "incr")).isTrue();
-        assertThat(plan().mayExpire(List.of(former(), former()), "full")).isFalse();
-        assertThat(plan().mayExpire(List.of(former(), own), "incr")).isFalse();
-        assertThat(plan().mayExpire(List.of(former(), own), "full")).isTrue();
+        assertThat(plan().mayExpire(List.of(own))).isTrue();
+        assertThat(plan().mayExpire(List.of(former(), former(), own))).isFalse();
+        assertThat(plan().mayExpire(List.of(former(), own, own.damaged()))).isFalse();
+        assertThat(plan().mayExpire(List.of(former(), own, own))).isTrue();
     }
 
     @ParameterizedTest

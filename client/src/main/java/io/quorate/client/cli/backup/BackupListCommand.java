@@ -40,7 +40,7 @@ final class BackupListCommand implements Callable<Integer> {
         }
     }
 
-    /** All of them see the same backups, and each knows what it has proved itself. */
+    /** Shows the primary's view, because a standby may see another repository. Each node knows only its own verifications. */
     private ExitCode list(ClusterClient client, ClusterStatus status) {
         SortedMap<String, Outcome<GetBackupsReply>> answers =
                 client.backups().list(status, new TreeSet<>(RollPlan.dataNodes(status)), invocation.atLeast(QUESTION));
@@ -53,10 +53,18 @@ final class BackupListCommand implements Callable<Integer> {
                     answers.values().stream().findFirst().orElse(new Outcome.Unreached<>("no node has a PostgreSQL"));
             return invocation.report(failure, unused -> ExitCode.OK);
         }
+        answers.forEach((node, answer) -> answer.obstacle()
+                .ifPresent(why ->
+                        invocation.progress("clusterctl: warning: " + node + " did not list the backups: " + why)));
+        GetBackupsReply shown = answers.get(status.getPrimary()) instanceof Outcome.Done<GetBackupsReply> primary
+                ? primary.value()
+                : known.get(0);
         GetBackupsReply proof = known.stream()
+                .filter(answer -> shown.getBackupsList().stream()
+                        .anyMatch(backup -> backup.getLabel().equals(answer.getProvedLabel()) && !backup.getDamaged()))
                 .max(Comparator.comparingLong(GetBackupsReply::getProvedAtMs))
-                .orElseThrow();
-        GetBackupsReply all = known.get(0).toBuilder()
+                .orElse(GetBackupsReply.getDefaultInstance());
+        GetBackupsReply all = shown.toBuilder()
                 .setProvedLabel(proof.getProvedLabel())
                 .setProvedAtMs(proof.getProvedAtMs())
                 .build();

@@ -4,10 +4,14 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
+import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.view.BackupSettings;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.GetBackupsReply;
+import io.quorate.proto.v1.RunBackupRequest;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Turns backups on for the whole cluster, changes how they are made, or turns them off. */
@@ -27,6 +32,8 @@ import picocli.CommandLine.Spec;
         })
 public final class BackupSetupCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration LISTING = Duration.ofSeconds(10);
+    private static final Duration CREATION = Duration.ofMinutes(2);
 
     private final Invocation invocation;
 
@@ -89,6 +96,14 @@ public final class BackupSetupCommand implements Callable<Integer> {
             })
     private @Nullable String keep;
 
+    @Option(
+            names = "--create-stanza",
+            description = {
+                "Create the stanza again after the repository was lost. Check first that the repository is mounted.",
+                "A new repository or stanza name does not need this option."
+            })
+    private boolean createsStanza;
+
     @Option(names = "--off", description = "Make none any more. The repository and the archive stay as they are.")
     private boolean isOff;
 
@@ -101,11 +116,66 @@ public final class BackupSetupCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (isOff && createsStanza) {
+            throw new ParameterException(spec.commandLine(), "--create-stanza cannot be combined with --off");
+        }
         try (ClusterClient client = invocation.connect()) {
             Outcome<ClusterStatus> status = invocation.statusFirst(client, QUESTION);
-            return invocation
-                    .report(status, known -> change(client, known.getCluster()))
-                    .number();
+            return invocation.report(status, known -> setUp(client, known)).number();
+        }
+    }
+
+    private ExitCode setUp(ClusterClient client, ClusterStatus status) {
+        boolean isApplied = !isOff && !options.isDryRun;
+        if (createsStanza && status.getPrimary().isEmpty()) {
+            invocation.progress("clusterctl: refused: there is no primary that could create the stanza");
+            return ExitCode.REFUSED;
+        }
+        ExitCode result = change(client, status.getCluster());
+        if (result == ExitCode.OK && isApplied && createsStanza) {
+            result = createStanza(client, status);
+        }
+        if (result == ExitCode.OK && isApplied && !status.getPrimary().isEmpty()) {
+            client.backups()
+                    .list(status, Set.of(status.getPrimary()), invocation.timeout(LISTING))
+                    .values()
+                    .forEach(this::reportRepository);
+        }
+        return result;
+    }
+
+    private ExitCode createStanza(ClusterClient client, ClusterStatus status) {
+        RunBackupRequest request = RunBackupRequest.newBuilder()
+                .setCreateStanza(true)
+                .setOnlyIfDue(true)
+                .setRequestedBy(Requester.name())
+                .build();
+        return invocation.report(
+                client.backups()
+                        .run(
+                                status,
+                                status.getPrimary(),
+                                request,
+                                progress -> {
+                                    if (!progress.getFinished()) {
+                                        invocation.progress(status.getPrimary() + " " + progress.getPhase());
+                                    }
+                                },
+                                invocation.timeout(CREATION)),
+                end -> ExitCode.OK);
+    }
+
+    /** The settings have been changed at this point, so a repository that is unavailable causes a warning and not a failure. */
+    private void reportRepository(Outcome<GetBackupsReply> answer) {
+        answer.obstacle()
+                .ifPresent(why -> invocation.progress("clusterctl: warning: could not read the repository: " + why));
+        if (answer instanceof Outcome.Done<GetBackupsReply> done
+                && !done.value().getExternalHost().isEmpty()) {
+            invocation.progress("clusterctl: Quorate cannot start backups on repository host "
+                    + done.value().getExternalHost()
+                    + ", because pgBackRest's TLS server accepts no commands. Schedule 'pgbackrest backup' on that host"
+                    + " for the times of --full and --incremental, with --exclude=recovery.signal --exclude=standby.signal,"
+                    + " and configure retention there. Quorate monitors, verifies and restores those backups.");
         }
     }
 

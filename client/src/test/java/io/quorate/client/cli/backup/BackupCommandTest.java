@@ -78,9 +78,7 @@ class BackupCommandTest {
     @Test
     void the_list_has_the_proof_of_whichever_node_made_it() {
         Typed.Result table = run("backup", "list");
-        assertThat(table.out())
-                .contains(
-                        "20261223-104625F  full", "of before an upgrade or a restore", "Last proved: 20261223-104625F");
+        assertThat(table.out()).contains("20261223-104625F  full", "of replaced data", "Last proved: 20261223-104625F");
         assertThat(run("backup", "list", "-o", "json").out())
                 .contains("\"ended_at\": \"2026-12-23T10:46:29Z\"", "\"proved_at\": \"2026-12-23T10:46:40Z\"");
     }
@@ -140,6 +138,27 @@ class BackupCommandTest {
 
         tell(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000).addAlarms("proof_failed"));
         assertThat(run("check", "--nagios", "backup").out()).contains("CRITICAL", "proof failed");
+
+        tell(made.addAlarms("backup_damaged"), BackupFigures.newBuilder().setProofAgeMs(1));
+        assertThat(run("check", "--nagios", "backup").out()).contains("CRITICAL", "backup damaged");
+    }
+
+    @Test
+    void the_check_is_not_ok_while_the_primary_does_not_report() {
+        ClusterStatus.Builder status = Statuses.healthy();
+        status.getMembersBuilder(1)
+                .getStatusBuilder()
+                .setSystemIdentifier(status.getSystemIdentifier())
+                .setBackups(BackupFigures.newBuilder()
+                        .setWanted(true)
+                        .setBackupAgeMs(1)
+                        .setProofAgeMs(1));
+        status.getMembersBuilderList()
+                .forEach(member -> member.getMemberBuilder()
+                        .setApiAddress(primary.endpoint().toString()));
+        primary.service().status(with(status.build()));
+
+        assertThat(run("check", "--nagios", "backup").out()).contains("UNKNOWN", "no primary reports");
     }
 
     @Test

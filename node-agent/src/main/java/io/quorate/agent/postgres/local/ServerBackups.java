@@ -3,9 +3,14 @@ package io.quorate.agent.postgres.local;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.DumpPlan;
+import io.quorate.agent.postgres.FailedVerification;
 import io.quorate.agent.postgres.KnownBackups;
 import io.quorate.agent.postgres.KnownBackups.Proof;
+import io.quorate.agent.postgres.RepositoryContents;
+import io.quorate.agent.postgres.RepositoryHealth;
+import io.quorate.agent.postgres.StanzaMissing;
 import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
@@ -18,6 +23,10 @@ import io.quorate.agent.postgres.restore.BackupProof;
 import io.quorate.agent.postgres.restore.BackupTrial;
 import io.quorate.agent.postgres.restore.Dumps;
 import io.quorate.agent.postgres.restore.PgBackRest;
+import io.quorate.agent.postgres.restore.RepositoryInspection;
+import io.quorate.agent.postgres.restore.StanzaRecord;
+import io.quorate.agent.postgres.restore.VerificationFailures;
+import io.quorate.agent.postgres.restore.VerificationPreconditions;
 import io.quorate.agent.process.RawText;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
@@ -29,6 +38,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,9 +55,17 @@ public final class ServerBackups {
     private static final Pattern PROOF = Pattern.compile("(\\S+) (-?[0-9]{1,19}) ([0-9]{1,12})\\s*");
 
     private final ServerContext on;
+    private final VerificationFailures ownFailure;
+    private final VerificationFailures otherFailure;
+    /** Serializes the inspections, so that the last result is the newest one and only one thread changes the stanza. */
+    private final Object inspecting = new Object();
+
+    private volatile Optional<BackupInfo> lastInspected = Optional.empty();
 
     ServerBackups(ServerContext on) {
         this.on = on;
+        this.ownFailure = new VerificationFailures(on, "backup_verification_failure.txt");
+        this.otherFailure = new VerificationFailures(on, "backup_verification_failure_of_peer.txt");
     }
 
     /** Is told how a look at the repository goes. */
@@ -56,7 +74,14 @@ public final class ServerBackups {
         void phase(String words);
 
         /** The backups of the present data, oldest first: before one is made, and after it. */
-        void seen(List<StoredBackup> present);
+        default void seen(List<StoredBackup> present) {}
+
+        /** Receives the result of the inspections before and after a backup. */
+        default void inspected(RepositoryHealth health) {
+            seen(health.contents().backups().stream()
+                    .filter(backup -> !backup.isFormer())
+                    .toList());
+        }
     }
 
     @FunctionalInterface
@@ -80,7 +105,11 @@ public final class ServerBackups {
         List<String> found = new ArrayList<>();
         Optional<BackupPlan> plan = BackupPlan.of(wanted.parameters());
         if (plan.isPresent() && !plan.get().isKeptAsIn(before)) {
-            new BackupTrial(on, plan.get()).obstacle(deadline).ifPresent(found::add);
+            BackupTrial trial = new BackupTrial(on, plan.get());
+            trial.obstacle(deadline).ifPresent(found::add);
+            if (found.isEmpty()) {
+                trial.permitNewStanza(before, wanted.parameters(), deadline);
+            }
         }
         Optional<String> dumps = DumpPlan.of(wanted.parameters()).map(DumpPlan::directory);
         if (dumps.isPresent() && !dumps.get().equals(before.get(DumpPlan.DIRECTORY))) {
@@ -89,51 +118,184 @@ public final class ServerBackups {
         return found;
     }
 
+    /** @throws StanzaMissing if the stanza does not exist and is not about to be created */
     public KnownBackups list(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
-        return attempt(
-                limit,
-                deadline ->
-                        new KnownBackups(new PgBackRest(on, plan).info(deadline).backups(), lastProof()));
+        return attempt(limit, deadline -> {
+            PgBackRest tool = new PgBackRest(on, plan);
+            boolean isNew = new StanzaRecord(on, plan).mayCreate(Instant.now());
+            BackupInfo info = withInspectedDamage(isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline));
+            Map<String, String> damage = new HashMap<>();
+            info.labels().forEach(label -> info.damage(label).ifPresent(kind -> damage.put(label, kind.description())));
+            Optional<Proof> verified = lastProof()
+                    .filter(proof -> info.hasStanza() && info.contents().hasSound(proof.label()));
+            return new KnownBackups(info.backups(), verified, damage, tool.externalHost(deadline));
+        });
+    }
+
+    /** Adds the damage that only a listing of all files reveals. Such a listing would take too long for an interactive command. */
+    private BackupInfo withInspectedDamage(BackupInfo info) {
+        BackupInfo all = info;
+        for (BackupInfo.Damage damage : List.of(BackupInfo.Damage.MISSING_FILES, BackupInfo.Damage.MISSING_WAL)) {
+            all = all.with(
+                    damage, lastInspected.map(last -> last.labelsWith(damage)).orElse(List.of()));
+        }
+        return all;
+    }
+
+    /** Creates the stanza on an operator's explicit request, and gives up the backups of a lost repository. Returns what was done. */
+    public String createStanza(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
+        synchronized (inspecting) {
+            return attempt(limit, deadline -> {
+                PgBackRest tool = new PgBackRest(on, plan);
+                if (tool.info(deadline).hasStanza()) {
+                    return "found that stanza " + plan.stanza() + " already exists";
+                }
+                Optional<String> obstacle = new BackupTrial(on, plan).obstacle(deadline);
+                if (obstacle.isPresent()) {
+                    throw new NotBegun(obstacle.get());
+                }
+                tool.createStanza(deadline);
+                new StanzaRecord(on, plan).abandonBackups();
+                noteStanza(plan, Optional.empty());
+                return "created stanza " + plan.stanza();
+            });
+        }
+    }
+
+    /** Records that this node or another one has seen the stanza with this newest backup. Does not access the repository. */
+    public void noteStanza(BackupPlan plan, Optional<String> newestBackup) throws IOException {
+        new StanzaRecord(on, plan).noteExisting(newestBackup, Instant.now());
+    }
+
+    /** Stops reporting a backup that has disappeared. Does not access the repository. */
+    public void forgetLostBackup(BackupPlan plan) throws IOException {
+        new StanzaRecord(on, plan).forgetLostBackup();
     }
 
     /**
-     * On the primary: has the repository take its WAL, and makes a backup.
+     * Returns what a standby sees in the repository; empty while the primary has yet to create a new stanza.
+     *
+     * @throws StanzaMissing if the stanza should exist
+     */
+    public Optional<RepositoryContents> contents(BackupPlan plan, Duration limit)
+            throws IOException, InterruptedException {
+        lastInspected = Optional.empty();
+        return attempt(limit, deadline -> {
+            boolean isNew = new StanzaRecord(on, plan).mayCreate(Instant.now());
+            PgBackRest tool = new PgBackRest(on, plan);
+            BackupInfo info = isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline);
+            if (!info.hasStanza()) {
+                return Optional.empty();
+            }
+            noteStanza(plan, info.contents().newestSoundLabel(Instant.now()));
+            return Optional.of(info.contents());
+        });
+    }
+
+    /**
+     * Prepares the stanza for the primary's WAL and inspects the repository. Creates the stanza only if {@code backup setup} has just
+     * introduced it.
+     *
+     * @param earlier identifiers of the database systems that the cluster had before, unsigned
+     * @throws StanzaMissing if the stanza should exist
+     */
+    public void inspect(BackupPlan plan, Set<Long> earlier, Consumer<RepositoryHealth> result, Duration limit)
+            throws IOException, InterruptedException {
+        RepositoryInspection.Result unused = attempt(limit, deadline -> inspect(plan, earlier, result, deadline));
+    }
+
+    private RepositoryInspection.Result inspect(
+            BackupPlan plan, Set<Long> earlier, Consumer<RepositoryHealth> result, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        synchronized (inspecting) {
+            PgBackRest tool = new PgBackRest(on, plan);
+            if (new StanzaRecord(on, plan).mayCreate(Instant.now())) {
+                if (!tool.info(deadline).hasStanza()) {
+                    tool.createStanza(deadline);
+                }
+                noteStanza(plan, Optional.empty());
+            }
+            tool.makeReady(earlier, deadline);
+            RepositoryInspection.Result found = new RepositoryInspection(on, plan, tool)
+                    .run(newest -> leadsToPresent(tool, newest, deadline), isArchiveModeOff(deadline), deadline);
+            lastInspected = Optional.of(found.info());
+            result.accept(found.health());
+            return found;
+        }
+    }
+
+    private boolean isArchiveModeOff(Deadline deadline) {
+        try {
+            requireArchiver(deadline);
+            return false;
+        } catch (NotBegun off) {
+            return true;
+        } catch (SQLException unreachable) {
+            // The health check reports a server that accepts no session, and the next inspection asks again.
+            return false;
+        }
+    }
+
+    /**
+     * On the primary: inspects the repository, makes a backup and expires old ones.
      *
      * @param earlier identifiers of the database systems that the cluster had before, unsigned
      * @param type full, diff or incr; empty for the one that is due, if any
      * @return what was made, for people; empty when nothing was due
+     * @throws IOException also if the backup was made and is damaged
      */
     public Optional<String> keep(
             BackupPlan plan, Set<Long> earlier, Optional<String> type, Watcher watcher, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
-            PgBackRest tool = new PgBackRest(on, plan);
-            BackupInfo before = tool.makeReady(earlier, deadline);
-            watcher.seen(before.present());
-            Optional<String> due = type.or(() -> plan.due(before.present(), Instant.now(), ZoneId.systemDefault()));
-            if (due.isEmpty() && leadsToPresent(tool, before.newest().orElseThrow(), deadline)) {
+            RepositoryInspection.Result before = inspect(plan, earlier, watcher::inspected, deadline);
+            Optional<String> host = before.health().externalHost();
+            if (host.isPresent() && type.isPresent()) {
+                throw new NotBegun("cannot start a backup on repository host " + host.get()
+                        + ", because pgBackRest's TLS server accepts no commands. Run 'pgbackrest --stanza="
+                        + plan.stanza() + " --type=" + type.get() + " backup' on that host");
+            }
+            Optional<String> due =
+                    type.or(() -> before.health().dueBackup(plan, Instant.now(), ZoneId.systemDefault()));
+            if (due.isEmpty()) {
                 return Optional.empty();
             }
             requireArchiver(deadline);
-            boolean isOfStandby = tool.backUp(due.orElse(BackupPlan.INCREMENTAL), before, watcher::phase, deadline);
-            BackupInfo after = tool.info(deadline);
-            StoredBackup made = after.newest()
+            PgBackRest tool = new PgBackRest(on, plan);
+            boolean isOfStandby = tool.backUp(
+                    before.info().needsFullBackup() ? StoredBackup.FULL : due.get(), watcher::phase, deadline);
+            RepositoryInspection.Result after = inspect(plan, earlier, watcher::inspected, deadline);
+            StoredBackup made = after.info()
+                    .newest()
+                    .filter(newest -> !before.info().labels().contains(newest.label()))
                     .orElseThrow(() -> new OperationFailed("the backup that was made is not in the repository"));
-            watcher.seen(after.present());
-            return Optional.of("made the backup " + made.label() + (isOfStandby ? " from a standby" : ""));
+            if (made.isDamaged()) {
+                throw new OperationFailed(
+                        "the new backup is damaged: " + after.health().damage().orElse(made.label())
+                                + ". It does not count for retention, and older backups were kept");
+            }
+            String done = "made the backup " + made.label() + (isOfStandby ? " from a standby" : "");
+            if (isExpirySuspended(made.system())) {
+                return Optional.of(done + "; no backup expires until a verification succeeds");
+            }
+            tool.expire(after.info(), deadline);
+            if (!tool.info(deadline).labels().equals(after.info().labels())) {
+                RepositoryInspection.Result unused = inspect(plan, earlier, watcher::inspected, deadline);
+            }
+            return Optional.of(done);
         });
+    }
+
+    private boolean isExpirySuspended(long system) throws IOException {
+        return Stream.concat(ownFailure.read().stream(), otherFailure.read().stream())
+                .anyMatch(failure -> failure.system() == system && failure.suspendsExpiry());
     }
 
     /** Not so if it is of WAL that was given up, lies before a gap in the archive, or lacks a tablespace: making one is not replayed beside living data. */
     private boolean leadsToPresent(PgBackRest tool, StoredBackup newest, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         TimelineHistory own = on.history().newest().orElseGet(TimelineHistory::first);
-        boolean isGivenUp = newest.walEnd()
-                .filter(end -> !own.timeline().equals(end.timeline()))
-                .filter(end -> own.forks().stream()
-                        .noneMatch(fork -> fork.timeline().equals(end.timeline())
-                                && !end.lsn().isAfter(fork.lsn())))
-                .isPresent();
+        boolean isGivenUp = !RepositoryInspection.isOnHistory(newest, own);
         long gap = Math.min(gap(), own.timeline().number());
         boolean isBeforeGap =
                 newest.walEnd().filter(end -> end.timeline().number() < gap).isPresent();
@@ -184,16 +346,61 @@ public final class ServerBackups {
     public String prove(BackupPlan plan, Consumer<String> phases, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
-            BackupProof.Result proved = new BackupProof(on).run(plan, phases, deadline);
+            BackupProof.Result proved;
+            try {
+                new VerificationPreconditions(on, plan).require(phases, limit, deadline);
+                proved = new BackupProof(on).run(plan, phases, deadline);
+            } catch (IOException | OperationFailed e) {
+                recordFailure(e);
+                throw e;
+            }
             StoredBackup backup = proved.backup();
             on.writer()
                     .write(
                             proofFile(),
                             backup.label() + " " + backup.system() + " "
                                     + Instant.now().getEpochSecond() + "\n");
+            ownFailure.write(Optional.empty());
+            otherFailure.write(Optional.empty());
             return "proved the backup " + backup.label() + ": restored it with all WAL that follows, and "
                     + proved.what();
         });
+    }
+
+    /** A verification that did not begin says nothing about the backup, so it neither suspends expiry nor resumes it. */
+    private void recordFailure(Exception cause) {
+        try {
+            Optional<Long> system = DataDirectoryLook.systemIdentifier(on.files());
+            if (system.isPresent()) {
+                boolean hasBegun = !(cause instanceof NotBegun || cause instanceof StanzaMissing);
+                ownFailure.write(Optional.of(new FailedVerification(
+                        on.settings().node().toString(),
+                        system.get(),
+                        Instant.now(),
+                        hasBegun || isExpirySuspended(system.get()),
+                        String.valueOf(cause.getMessage()))));
+            }
+        } catch (IOException notStored) {
+            cause.addSuppressed(notStored);
+        }
+    }
+
+    /** Returns the last verification on this node, if it failed. */
+    public Optional<FailedVerification> ownFailedVerification() throws IOException {
+        return ownFailure.read();
+    }
+
+    public void forgetOwnFailedVerification() throws IOException {
+        ownFailure.write(Optional.empty());
+    }
+
+    /** Returns the failed verification that another node has reported. */
+    public Optional<FailedVerification> failedVerificationOfPeer() throws IOException {
+        return otherFailure.read();
+    }
+
+    public void storeFailedVerificationOfPeer(Optional<FailedVerification> failure) throws IOException {
+        otherFailure.write(failure);
     }
 
     /** One is under way, or was when an agent ended. */
@@ -232,7 +439,8 @@ public final class ServerBackups {
     }
 
     /** What people see in the status, until the next one. */
-    public void report(BackupReport report, List<String> problems) {
+    public void report(BackupReport report, List<String> problems, List<String> notes) {
+        on.problems().note(TOPIC, notes);
         on.problems().backups(report);
         on.problems().report(TOPIC, problems);
     }

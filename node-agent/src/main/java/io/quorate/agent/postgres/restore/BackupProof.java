@@ -60,7 +60,10 @@ public final class BackupProof {
                         + server.lastSegment().orElse("the backup"));
             }
             phases.accept("reading every table");
-            return new Result(newest, new DataCheck(server).run(deadline));
+            return new Result(
+                    newest,
+                    new PageChecksums(server, place, tool)
+                            .verifyAfter(() -> new DataCheck(server).run(deadline), newest, deadline));
         } finally {
             tidy();
         }

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.regex.Pattern;
 /** What speaks against a plan for backups on this host, before anything relies on it. */
 public final class BackupTrial {
     private static final Pattern VERSION = Pattern.compile("pgBackRest ([0-9]{1,4}(\\.[0-9]{1,4}){1,2})");
+    private static final String ARCHIVE_COMMAND = "archive_command";
     private static final String OLDEST = "2.45";
     private static final String WITH_SFTP = "2.46";
     /** By pgBackRest's release notes; by the major release of PostgreSQL. */
@@ -42,6 +44,7 @@ public final class BackupTrial {
         }
         try {
             Optional<String> ofDirectory = plan.repository().isPresent()
+                            && new PgBackRest(on, plan).host(deadline).isEmpty()
                     ? unwritable(on, plan.repository().get(), deadline)
                     : Optional.empty();
             return ofDirectory.isPresent() ? ofDirectory : ofStanza(deadline);
@@ -51,6 +54,44 @@ public final class BackupTrial {
                     words.contains("sftp") && words.contains("not allowed")
                             ? "a repository by SFTP needs pgBackRest " + WITH_SFTP + " or later (" + words + ")"
                             : words);
+        }
+    }
+
+    /**
+     * Allows this node to create the stanza if the change of the parameters introduces a new one. A stanza that only seems new, because the
+     * same repository is named differently while it is not mounted, gets no permission.
+     *
+     * @param before the cluster-wide parameters that are in force
+     * @param wanted the parameters of this plan
+     */
+    public void permitNewStanza(Map<String, String> before, Map<String, String> wanted, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        StanzaRecord stanza = new StanzaRecord(on, plan);
+        if (new PgBackRest(on, plan).info(deadline).hasStanza()) {
+            stanza.noteExisting(Optional.empty(), Instant.now());
+            return;
+        }
+        Optional<BackupPlan> previous =
+                BackupPlan.mistakes(before).isEmpty() ? BackupPlan.of(before) : Optional.empty();
+        // "backup setup --off" leaves archive_command in place.
+        boolean isResumed = previous.isEmpty()
+                && before.containsKey(ARCHIVE_COMMAND)
+                && Objects.equals(before.get(ARCHIVE_COMMAND), wanted.get(ARCHIVE_COMMAND));
+        if (!isResumed && (previous.isEmpty() || differsFrom(previous.get(), deadline))) {
+            stanza.permitCreation(Instant.now());
+        }
+    }
+
+    /** Returns whether this plan, whose stanza does not exist, cannot mean an existing stanza of the previous plan. */
+    private boolean differsFrom(BackupPlan previous, Deadline deadline) throws IOException, InterruptedException {
+        if (!plan.mayShareStanzaWith(previous) || new StanzaRecord(on, previous).mayCreate(Instant.now())) {
+            return true;
+        }
+        try {
+            return new PgBackRest(on, previous).info(deadline).hasStanza();
+        } catch (IOException | OperationFailed unreadable) {
+            // Without the permission the primary raises an alarm that names the explicit command.
+            return false;
         }
     }
 

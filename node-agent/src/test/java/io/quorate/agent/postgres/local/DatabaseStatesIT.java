@@ -75,6 +75,7 @@ class DatabaseStatesIT {
             @Override
             public void seen(List<StoredBackup> all) {}
         };
+        String unused = backups().createStanza(plan, LIMIT);
         assertThat(backups().keep(plan, Set.of(), Optional.of("full"), watcher, LIMIT))
                 .isPresent();
     }

@@ -68,6 +68,7 @@ class ServerBackupsIT {
         plan = plan(Map.of());
         archiving(a);
         serve(a);
+        String unused = backups(a).createStanza(plan, LIMIT);
         a.execute("CREATE TABLE t AS SELECT generate_series(1, 1000) AS id");
     }
 
@@ -197,6 +198,7 @@ class ServerBackupsIT {
         a.execute("CHECKPOINT");
         Path table = a.dataFile(a.query("SELECT pg_relation_filepath('t')").get(0));
         Files.writeString(table, "x".repeat(100), StandardOpenOption.WRITE);
+        Files.writeString(ownFile, "checksum-page=n\n", StandardOpenOption.APPEND);
         assertThat(keep()).isPresent();
 
         assertThatThrownBy(this::prove).hasMessageContaining("cannot be read").hasMessageContaining("invalid page");
@@ -236,7 +238,6 @@ class ServerBackupsIT {
     @Test
     @Tag("slow")
     void a_stanza_that_is_there_already_goes_on_with_all_its_backups() throws Exception {
-        byHand("stanza-create");
         for (int i = 0; i < 3; i++) {
             byHand("backup", "--type=full", "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal");
         }

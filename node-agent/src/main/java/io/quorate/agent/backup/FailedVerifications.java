@@ -1,0 +1,112 @@
+package io.quorate.agent.backup;
+
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.RepositoryReport;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.postgres.FailedVerification;
+import io.quorate.agent.postgres.local.ServerBackups;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * Keeps the alarm of a failed verification until a later verification succeeds on any node. Every node stores the failure, so the alarm
+ * survives restarts, failovers and the loss of the node that ran the verification. Used by one thread.
+ */
+final class FailedVerifications {
+    /** A node computes the ages in its report every 5 s, so an event can be that much older than reported. */
+    private static final Duration REPORT_DELAY = Duration.ofSeconds(5);
+
+    private final ServerBackups server;
+    private Optional<FailedVerification> own = Optional.empty();
+    private Optional<FailedVerification> ofPeer = Optional.empty();
+
+    FailedVerifications(ServerBackups server) {
+        this.server = server;
+    }
+
+    void update(Duties duties, boolean areBackupsWanted, Instant now) throws IOException {
+        // The cluster state is not known yet while the Raft log is replayed.
+        if (duties.state().systemIdentifier().isEmpty()) {
+            return;
+        }
+        own = server.ownFailedVerification();
+        if (own.filter(failure -> !areBackupsWanted || isOver(failure, duties, now))
+                .isPresent()) {
+            server.forgetOwnFailedVerification();
+            own = Optional.empty();
+        }
+        Optional<FailedVerification> stored = server.failedVerificationOfPeer();
+        Optional<FailedVerification> reported = duties.reportingPeers().values().stream()
+                .flatMap(seen -> reportedBy(seen, now).stream())
+                .max(Comparator.comparing(FailedVerification::suspendsExpiry).thenComparing(FailedVerification::at));
+        ofPeer = reported.or(() -> stored.filter(failure -> !hasWithdrawn(failure, duties)))
+                .filter(failure -> areBackupsWanted && !isOver(failure, duties, now));
+        Optional<Instant> ownSuccess = server.lastProof().map(proof -> proof.at());
+        ofPeer = ofPeer.filter(failure -> ownSuccess
+                .filter(time -> time.isAfter(failure.at()) && !time.isAfter(now))
+                .isEmpty());
+        if (!isSame(stored, ofPeer)) {
+            server.storeFailedVerificationOfPeer(ofPeer);
+        }
+    }
+
+    private static Optional<FailedVerification> reportedBy(SeenStatus seen, Instant now) {
+        RepositoryReport report = seen.status().remarks().backups().repository();
+        return seen.status()
+                .systemIdentifier()
+                .flatMap(system -> report.failedVerificationAge()
+                        .map(age -> new FailedVerification(
+                                seen.status().node().toString(),
+                                system,
+                                now.minus(age).minus(seen.age()),
+                                report.suspendsExpiry(),
+                                "")));
+    }
+
+    /** A node that has been rebuilt reports no failure either, so only a successful verification on that node counts. */
+    private static boolean hasWithdrawn(FailedVerification failure, Duties duties) {
+        return duties.reportingPeers().values().stream()
+                .filter(seen -> seen.status().node().toString().equals(failure.node()))
+                .anyMatch(seen -> seen.status().remarks().backups().proofAge().isPresent());
+    }
+
+    private static boolean isOver(FailedVerification failure, Duties duties, Instant now) {
+        return !duties.state().systemIdentifier().equals(Optional.of(failure.system()))
+                || duties.proofOfOthers()
+                        .filter(age -> now.minus(age).minus(REPORT_DELAY).isAfter(failure.at()))
+                        .isPresent();
+    }
+
+    /** The time of a reported failure is an estimate that varies between reports, and must not cause a write each time. */
+    private static boolean isSame(Optional<FailedVerification> stored, Optional<FailedVerification> current) {
+        if (stored.isEmpty() || current.isEmpty()) {
+            return stored.isEmpty() && current.isEmpty();
+        }
+        return stored.get().node().equals(current.get().node())
+                && stored.get().system() == current.get().system()
+                && stored.get().suspendsExpiry() == current.get().suspendsExpiry()
+                && Duration.between(stored.get().at(), current.get().at()).abs().compareTo(REPORT_DELAY.multipliedBy(2))
+                        < 0;
+    }
+
+    Optional<FailedVerification> own() {
+        return own;
+    }
+
+    boolean any() {
+        return own.isPresent() || ofPeer.isPresent();
+    }
+
+    /** The node that ran the verification raises the alarm. The primary takes over when no other node does. */
+    Optional<String> alarm(Duties duties) {
+        boolean isRaisedElsewhere = duties.reportingPeers().values().stream()
+                .anyMatch(seen -> seen.status().remarks().backups().alarms().contains(BackupAlarm.PROOF_FAILED));
+        return own.map(FailedVerification::reason)
+                .or(() -> ofPeer.filter(failure -> duties.isPrimary() && !isRaisedElsewhere)
+                        .map(failure ->
+                                "the verification failed on " + failure.node() + ", whose agent log has the cause"));
+    }
+}

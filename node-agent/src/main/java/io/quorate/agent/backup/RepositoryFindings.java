@@ -1,0 +1,110 @@
+package io.quorate.agent.backup;
+
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.RepositoryReport;
+import io.quorate.agent.postgres.ArchiveGap;
+import io.quorate.agent.postgres.RepositoryContents;
+import io.quorate.agent.postgres.RepositoryHealth;
+import io.quorate.agent.postgres.RepositoryHealth.Detected;
+import io.quorate.agent.postgres.StoredBackup;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** The alarms and notes that follow from an inspection of the repository. Pure. */
+record RepositoryFindings(Map<BackupAlarm, String> alarms, List<String> notes) {
+    private static final int MAX_GAPS_NAMED = 3;
+
+    /**
+     * @param verified when a verification last succeeded on any node
+     * @param areBackupsFailing the attempts to make a backup fail
+     */
+    static RepositoryFindings of(
+            RepositoryHealth health, Optional<Instant> verified, boolean areBackupsFailing, Instant now) {
+        Map<BackupAlarm, String> alarms = new EnumMap<>(BackupAlarm.class);
+        List<String> notes = new ArrayList<>();
+        List<StoredBackup> all = health.contents().backups();
+        health.damage().ifPresent(damage -> alarms.put(BackupAlarm.BACKUP_DAMAGED, damage));
+        boolean isNewestIncomplete = !all.isEmpty()
+                && health.damage().isPresent()
+                && health.incomplete().contains(all.get(all.size() - 1).label());
+        if (!health.incomplete().isEmpty() && !isNewestIncomplete) {
+            alarms.put(BackupAlarm.BACKUP_INCOMPLETE, String.join(", ", health.incomplete()));
+        }
+        all.stream()
+                .filter(backup -> backup.isInFuture(now))
+                .findFirst()
+                .ifPresent(backup ->
+                        alarms.put(BackupAlarm.BACKUP_IN_FUTURE, backup.label() + " ended at " + backup.end()));
+        if (health.isArchiveModeOff()) {
+            alarms.put(BackupAlarm.ARCHIVING_OFF, "archive_mode is off on the primary");
+        } else if (all.stream().allMatch(StoredBackup::isFormer)) {
+            health.externalHost()
+                    .map(host -> "repository host " + host + " has not made a full backup yet")
+                    .or(() -> areBackupsFailing ? Optional.of("the first full backup fails") : Optional.empty())
+                    .ifPresent(why -> alarms.put(BackupAlarm.BACKUP_MISSING, why));
+        }
+        // A new backup often follows a gap within seconds. The alarm stays until a verification, so that an operator
+        // sees it.
+        Predicate<Detected<ArchiveGap>> isOpen = gap -> gap.fault().until().isEmpty();
+        Predicate<Detected<ArchiveGap>> isAcknowledged = isOpen.negate()
+                .and(gap -> isAfter(verified, gap.at())
+                        && isAfter(verified, gap.fault().until().orElseThrow()));
+        describe(health, isOpen).ifPresent(gaps -> alarms.put(BackupAlarm.ARCHIVE_GAP, gaps));
+        describe(health, isOpen.or(isAcknowledged).negate())
+                .ifPresent(gaps -> alarms.put(BackupAlarm.PAST_ARCHIVE_GAP, gaps));
+        describe(health, isAcknowledged).ifPresent(gaps -> notes.add(BackupAlarm.PAST_ARCHIVE_GAP.problem(gaps)));
+        health.lostBackup()
+                .filter(lost -> !isLossAcknowledged(health, verified))
+                .ifPresent(lost -> alarms.put(BackupAlarm.REPOSITORY_OUTDATED, lost.fault() + " is no longer in it"));
+        health.externalHost()
+                .ifPresent(host -> notes.add("backups are started and expired on repository host " + host
+                        + "; Quorate monitors and verifies them"));
+        return new RepositoryFindings(alarms, notes);
+    }
+
+    /** Returns whether a backup has replaced the one that disappeared, and a verification has succeeded since the loss. */
+    static boolean isLossAcknowledged(RepositoryHealth health, Optional<Instant> verified) {
+        return health.lostBackup()
+                .filter(lost -> health.contents().reaches(lost.fault()) && isAfter(verified, lost.at()))
+                .isPresent();
+    }
+
+    private static boolean isAfter(Optional<Instant> verified, Instant time) {
+        return verified.filter(time::isBefore).isPresent();
+    }
+
+    private static Optional<String> describe(RepositoryHealth health, Predicate<Detected<ArchiveGap>> wanted) {
+        List<Detected<ArchiveGap>> gaps = health.gaps().stream().filter(wanted).toList();
+        String named = gaps.stream()
+                .limit(MAX_GAPS_NAMED)
+                .map(gap -> gap.fault().describe())
+                .collect(Collectors.joining("; "));
+        return gaps.isEmpty()
+                ? Optional.empty()
+                : Optional.of(named + (gaps.size() > MAX_GAPS_NAMED ? "; and further gaps" : ""));
+    }
+
+    /**
+     * Compares a standby's view of the repository with what the primary had reported before the standby read it.
+     *
+     * @param system the identifier of the cluster's database system
+     * @return what the standby does not see; empty if the views agree
+     */
+    static Optional<String> difference(RepositoryContents own, RepositoryReport primary, Optional<Long> system) {
+        String ownSegment =
+                system.equals(Optional.of(own.system())) ? own.lastSegment().orElse("") : "";
+        return primary.newestBackup()
+                .filter(label -> !own.reaches(label))
+                .map(label -> "backup " + label)
+                .or(() -> primary.lastSegment()
+                        .filter(segment -> segment.compareTo(ownSegment) > 0)
+                        .map(segment -> "WAL segment " + segment))
+                .map(missing -> "the primary sees " + missing + ", and this node does not");
+    }
+}

@@ -1,0 +1,247 @@
+package io.quorate.agent.backup;
+
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.RepositoryReport;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.postgres.RepositoryContents;
+import io.quorate.agent.postgres.RepositoryHealth;
+import io.quorate.agent.postgres.StanzaMissing;
+import io.quorate.agent.postgres.local.ServerBackups;
+import java.io.File;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Inspects the repository regularly on every data node, on the thread {@code repository-inspection}, so that a long backup does not delay
+ * it. The primary checks the backups and the archive. A standby checks that it sees the same repository as the primary. Thread-safe.
+ */
+final class RepositoryMonitor implements AutoCloseable {
+    private static final Duration RETRY = Duration.ofSeconds(4);
+    private static final Duration MIN_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration MAX_INTERVAL = Duration.ofMinutes(10);
+    /** The pause is this many times as long as the last inspection took, so a large or remote repository is listed less often. */
+    private static final int PAUSE_FACTOR = 50;
+
+    private static final Duration LONGEST_STALL = Duration.ofMinutes(2);
+
+    private final ServerBackups server;
+    private final Chore inspections;
+    private Optional<BackupPlan> plan = Optional.empty();
+    private String circumstances = "";
+    private boolean isPrimary;
+    /** Changes with the circumstances. The result of an inspection that began under earlier ones is discarded. */
+    private long generation;
+
+    private long dueNanos = System.nanoTime();
+    private Optional<RepositoryContents> contents = Optional.empty();
+    private Optional<RepositoryHealth> health = Optional.empty();
+    private Optional<Long> freeBytes = Optional.empty();
+    private Optional<String> missingStanza = Optional.empty();
+    private Optional<String> difference = Optional.empty();
+    /** A network file system may show a new file late, so one difference raises no alarm. */
+    private int differences;
+
+    private Optional<String> newestOfPrimary = Optional.empty();
+
+    RepositoryMonitor(ServerBackups server, Runnable whenEnded) {
+        this.server = server;
+        this.inspections = new Chore(
+                "repository-inspection",
+                new Chore.Patience(RETRY, RETRY.multipliedBy(2), 1),
+                System::nanoTime,
+                whenEnded);
+    }
+
+    /**
+     * Starts an inspection if one is due. Never waits for the repository.
+     *
+     * @param ofPrimary changes when the primary must inspect the repository again; empty on a standby
+     */
+    synchronized void check(Duties duties, Optional<BackupPlan> wanted, String ofPrimary) throws IOException {
+        String current =
+                ofPrimary + " " + duties.state().systemIdentifier() + " " + wanted.map(BackupPlan::whereabouts);
+        plan = wanted;
+        isPrimary = duties.isPrimary();
+        if (!current.equals(circumstances)) {
+            circumstances = current;
+            generation++;
+            newestOfPrimary = Optional.empty();
+            forget();
+            inspections.forget();
+            inspectSoon();
+        }
+        if (wanted.isEmpty()) {
+            return;
+        }
+        String stanzaId = wanted.get().stanzaId();
+        for (SeenStatus peer : duties.reportingPeers().values()) {
+            RepositoryReport report = peer.status().remarks().backups().repository();
+            if (report.stanzaId().equals(Optional.of(stanzaId))) {
+                server.noteStanza(wanted.get(), report.newestBackup());
+            }
+        }
+        Optional<RepositoryReport> primary = duties.repositoryOfPrimary(stanzaId);
+        Optional<String> newest = primary.flatMap(RepositoryReport::newestBackup);
+        if (newest.isPresent() && !newest.equals(newestOfPrimary)) {
+            newestOfPrimary = newest;
+            inspectSoon();
+        }
+        if (System.nanoTime() - dueNanos >= 0) {
+            boolean unused = inspections.offer(inspection(duties, wanted.get(), primary));
+        }
+    }
+
+    private synchronized void forget() {
+        contents = Optional.empty();
+        health = Optional.empty();
+        missingStanza = Optional.empty();
+        difference = Optional.empty();
+        differences = 0;
+    }
+
+    synchronized void inspectSoon() {
+        dueNanos = System.nanoTime();
+    }
+
+    private synchronized Chore.Work inspection(Duties duties, BackupPlan wanted, Optional<RepositoryReport> primary) {
+        long begun = generation;
+        Consumer<RepositoryHealth> results = receiver(wanted);
+        return phases -> {
+            long start = System.nanoTime();
+            try {
+                if (duties.isPrimary()) {
+                    server.inspect(wanted, duties.earlierSystems(), results, LONGEST_STALL);
+                } else {
+                    compare(begun, server.contents(wanted, LONGEST_STALL), primary, duties);
+                }
+            } catch (StanzaMissing e) {
+                noteMissing(begun, String.valueOf(e.getMessage()));
+                throw e;
+            }
+            scheduleNext(begun, Duration.ofNanos(System.nanoTime() - start));
+            return Optional.empty();
+        };
+    }
+
+    /** Returns the receiver for the results of inspections that begin now, including those that accompany a backup. */
+    synchronized Consumer<RepositoryHealth> receiver(BackupPlan wanted) {
+        long begun = generation;
+        return found -> store(
+                begun,
+                found,
+                wanted.repository().map(File::new).filter(File::isDirectory).map(File::getUsableSpace));
+    }
+
+    private synchronized void store(long begun, RepositoryHealth found, Optional<Long> free) {
+        if (begun != generation) {
+            inspectSoon();
+        } else if (isPrimary) {
+            health = Optional.of(found);
+            contents = Optional.of(found.contents());
+            freeBytes = free;
+            missingStanza = Optional.empty();
+            inspections.forget();
+        }
+    }
+
+    private synchronized void compare(
+            long begun, Optional<RepositoryContents> own, Optional<RepositoryReport> primary, Duties duties) {
+        if (begun != generation) {
+            return;
+        }
+        contents = own;
+        missingStanza = Optional.empty();
+        // Without a report of the primary the last comparison stays valid.
+        if (own.isPresent() && primary.isPresent()) {
+            difference = RepositoryFindings.difference(
+                    own.get(), primary.get(), duties.state().systemIdentifier());
+            differences = difference.isPresent() ? differences + 1 : 0;
+        }
+    }
+
+    private synchronized void noteMissing(long begun, String message) {
+        if (begun == generation) {
+            forget();
+            missingStanza = Optional.of(message);
+        }
+    }
+
+    private synchronized void scheduleNext(long begun, Duration taken) {
+        if (begun == generation) {
+            long pause =
+                    Math.min(MAX_INTERVAL.toNanos(), Math.max(MIN_INTERVAL.toNanos(), taken.toNanos() * PAUSE_FACTOR));
+            boolean isUnsettled = contents.isEmpty() || difference.isPresent();
+            dueNanos = System.nanoTime() + (isUnsettled ? RETRY.toNanos() : pause);
+        }
+    }
+
+    private synchronized Optional<String> unavailability() {
+        return missingStanza.or(inspections::alarm);
+    }
+
+    /** Returns the primary's last inspection; empty on a standby and while the repository is unavailable. */
+    synchronized Optional<RepositoryHealth> health() {
+        return health.filter(known -> unavailability().isEmpty());
+    }
+
+    synchronized Optional<Stock> stock() {
+        return health().flatMap(known ->
+                plan.map(wanted -> new Stock(wanted, known.contents().current(Instant.now()), freeBytes)));
+    }
+
+    /** Returns whether this backup is known to be expired, damaged or of other data. Its verification then no longer counts. */
+    synchronized boolean lacks(String label) {
+        // A backup that is newer than the last inspection is not missing.
+        return missingStanza.isPresent()
+                || contents.filter(known -> known.reaches(label) && !known.hasSound(label))
+                        .isPresent()
+                || health.flatMap(RepositoryHealth::lostBackup)
+                        .filter(lost -> lost.fault().equals(label))
+                        .isPresent();
+    }
+
+    /** Returns this node's view for the other nodes, without the result of its verification. */
+    synchronized RepositoryReport report(Duties duties, Instant now) {
+        Optional<RepositoryContents> seen =
+                contents.filter(known -> unavailability().isEmpty());
+        return new RepositoryReport(
+                seen.flatMap(known -> plan).map(BackupPlan::stanzaId),
+                seen.flatMap(known -> known.newestSoundLabel(now)),
+                seen.filter(known -> duties.state().systemIdentifier().equals(Optional.of(known.system())))
+                        .flatMap(RepositoryContents::lastSegment),
+                Optional.empty(),
+                false);
+    }
+
+    /** @see RepositoryFindings#of */
+    synchronized RepositoryFindings findings(Optional<Instant> verified, boolean areBackupsFailing, Instant now)
+            throws IOException {
+        Optional<RepositoryHealth> known = health();
+        if (known.isPresent()) {
+            if (plan.isPresent() && RepositoryFindings.isLossAcknowledged(known.get(), verified)) {
+                server.forgetLostBackup(plan.get());
+            }
+            return RepositoryFindings.of(known.get(), verified, areBackupsFailing, now);
+        }
+        Map<BackupAlarm, String> alarms = new EnumMap<>(BackupAlarm.class);
+        unavailability().ifPresent(why -> alarms.put(BackupAlarm.REPOSITORY_UNAVAILABLE, why));
+        if (isPrimary && !alarms.isEmpty()) {
+            // Released versions report an unreadable repository under this name, and alert rules may depend on it.
+            alarms.put(BackupAlarm.BACKUP_FAILED, "the repository is unavailable");
+        }
+        difference.filter(text -> differences > 1).ifPresent(text -> alarms.put(BackupAlarm.REPOSITORY_DIFFERS, text));
+        return new RepositoryFindings(alarms, List.of());
+    }
+
+    @Override
+    public void close() {
+        inspections.close();
+    }
+}

@@ -1,0 +1,16 @@
+package io.quorate.agent.postgres.archive;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.util.Optional;
+
+/** Reads the stored {@link ArchiveMark} for other threads than the one that advances it. */
+public final class ArchivedPosition {
+    private ArchivedPosition() {}
+
+    /** Returns the position before which {@code archive_command} has accepted all WAL; empty if that is not known. */
+    public static Optional<WalPosition> read(ServerContext on) throws IOException {
+        return new ArchiveMark(on.files().archiveMark(), on.writer()).read();
+    }
+}

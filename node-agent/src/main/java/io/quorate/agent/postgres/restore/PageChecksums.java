@@ -1,0 +1,92 @@
+package io.quorate.agent.postgres.restore;
+
+import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.PostgresPrograms;
+import io.quorate.agent.process.ProgramRun;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Verifies the checksum of every page of a restored backup. {@code pg_dumpall} reads no indexes, and pgBackRest does not report every
+ * damaged page: it skips pages with a recent LSN, and {@code checksum-page=n} turns its check off.
+ */
+final class PageChecksums {
+    private static final int MAX_FILES = 1_000;
+
+    private final ScratchServer server;
+    private final Path data;
+    private final PgBackRest tool;
+
+    PageChecksums(ScratchServer server, Path data, PgBackRest tool) {
+        this.server = server;
+        this.data = data;
+        this.tool = tool;
+    }
+
+    /** The checks that need the running server. */
+    @FunctionalInterface
+    interface Reading {
+        String run() throws IOException, OperationFailed, InterruptedException;
+    }
+
+    /**
+     * Runs the other checks, stops the server and verifies the checksums. The checksums are also verified after a failed check, because only
+     * they identify the damaged files. The backups that contain those files are marked as damaged in the repository.
+     *
+     * @return a description of all checks
+     */
+    String verifyAfter(Reading reading, StoredBackup backup, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        String read;
+        try {
+            read = reading.run();
+        } catch (OperationFailed failure) {
+            try {
+                String unused = verify(backup, deadline);
+            } catch (OperationFailed also) {
+                throw new OperationFailed(failure.getMessage() + "; " + also.getMessage());
+            }
+            throw failure;
+        }
+        return read + "; " + verify(backup, deadline);
+    }
+
+    private String verify(StoredBackup backup, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        PostgresPrograms programs = server.programs(deadline);
+        if (!programs.controlData(data, deadline).hasChecksums()) {
+            return "pages were not checked for damage, because the cluster has no data checksums";
+        }
+        server.stop(deadline);
+        Pattern relation =
+                Pattern.compile(Pattern.quote(data + "/") + "((?:base|global|pg_tblspc)/[A-Za-z0-9_./]*[0-9a-z])");
+        Set<String> files = new ConcurrentSkipListSet<>();
+        ProgramRun run = programs.run("pg_checksums", List.of("--check", "--pgdata=" + data), deadline, line -> {
+            Matcher file = relation.matcher(line);
+            if (file.find() && files.size() < MAX_FILES) {
+                files.add(file.group(1));
+            }
+        });
+        if (run.isSuccess()) {
+            return "all page checksums are valid";
+        }
+        if (files.isEmpty() || run.isTimedOut()) {
+            throw new OperationFailed("could not verify the page checksums: pg_checksums " + run.summary());
+        }
+        String finding = "backup " + backup.label() + " has invalid page checksums in "
+                + RepositoryInspection.abbreviate(List.copyOf(files));
+        try {
+            tool.markDamaged(backup, files, deadline);
+        } catch (IOException | OperationFailed e) {
+            throw new OperationFailed(finding + "; could not mark it as damaged in the repository", e);
+        }
+        throw new OperationFailed(finding);
+    }
+}
