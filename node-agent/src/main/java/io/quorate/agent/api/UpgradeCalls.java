@@ -8,7 +8,6 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.Findings;
-import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.upgrade.ReturnTarget;
 import io.quorate.consensus.model.DatabaseReplacement;
@@ -54,6 +53,9 @@ final class UpgradeCalls {
                             done.value().warnings().stream()
                                     .filter(Findings.Warning::isSevere)
                                     .forEach(warning -> commands.noteOrder("warning: " + warning.text(), name));
+                            done.value()
+                                    .recovered()
+                                    .ifPresent(recovery -> commands.noteOrder(recovery.summary(), name));
                         }
                         caller.end(self, result, lastMessage(result));
                     });
@@ -66,6 +68,10 @@ final class UpgradeCalls {
         UpgradeProgress.Builder last = UpgradeProgress.newBuilder().setWarningsChecked(true);
         if (result instanceof ActionResult.Done<Findings> done) {
             done.value().warnings().forEach(warning -> last.addWarnings(warning.text()));
+            done.value()
+                    .recoveryPlan()
+                    .ifPresent(plan -> last.setRestore(
+                            RestoreMessages.report(plan, done.value().recovered())));
             done.value()
                     .returnsTo()
                     .ifPresent(data -> last.setReturnsTo(RetainedData.newBuilder()
@@ -88,13 +94,13 @@ final class UpgradeCalls {
         return "upgrades PostgreSQL to " + order.release();
     }
 
-    private static UpgradeOrder restore(String wish, ClusterView view) {
+    private static UpgradeOrder restore(UpgradeServerRequest request, ClusterView view) {
         try {
             BackupPlan plan = BackupPlan.of(
                             view.state().postgresSettings().settings().parameters())
                     .orElseThrow(() -> Refusals.refused(
                             "this cluster has no backups: 'clusterctl backup setup' names a repository"));
-            return UpgradeOrder.toRestore(RestorePoint.of(plan, wish));
+            return UpgradeOrder.toRestore(RestoreMessages.point(plan, request));
         } catch (IllegalArgumentException wrong) {
             throw Refusals.invalid(String.valueOf(wrong.getMessage()));
         }
@@ -108,7 +114,7 @@ final class UpgradeCalls {
             throw Refusals.invalid("undo_restore cannot be combined with back, release or restore");
         }
         if (!request.getRestore().isEmpty()) {
-            return restore(request.getRestore(), view);
+            return restore(request, view);
         }
         if (request.getBack() || request.getUndoRestore()) {
             return toRetained(request, view);

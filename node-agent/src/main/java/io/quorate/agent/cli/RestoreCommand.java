@@ -4,6 +4,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.postgres.BackupPlan;
+import io.quorate.agent.postgres.RecoveryTarget;
 import io.quorate.agent.postgres.RestorePoint;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -60,9 +61,30 @@ final class RestoreCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "STATE",
             defaultValue = "latest",
-            description =
-                    "latest, a time with its offset from UTC such as 2026-12-23T07:33:11+01:00, or a backup's label. Default: ${DEFAULT-VALUE}.")
+            description = {
+                "latest: the end of the archive. This is the default.",
+                "A time with its offset from UTC, such as 2026-12-23T07:33:11+01:00: what was committed before it.",
+                "A backup label: the end of that backup.",
+                "lsn:LSN or xid:ID: the state just before that WAL location, or before that transaction committed.",
+                "name:NAME: a restore point of pg_create_restore_point."
+            })
     private String state = "";
+
+    @Option(names = "--inclusive", description = "Also replay the transaction of xid:ID, or the record at lsn:LSN.")
+    private boolean isInclusive;
+
+    @Option(
+            names = "--timeline",
+            paramLabel = "NUMBER",
+            description = "Follow this timeline. Default: the one on which the cluster was at the target.")
+    private @Nullable String timeline;
+
+    @Option(
+            names = "--backup",
+            paramLabel = "LABEL",
+            description =
+                    "Start from this backup, even if it is damaged. Default: the newest undamaged one that leads to the target.")
+    private @Nullable String backup;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -104,7 +126,12 @@ final class RestoreCommand implements Callable<Integer> {
             plan.put("backup.config", ownFile.toAbsolutePath().toString());
         }
         try {
-            return RestorePoint.of(BackupPlan.of(plan).orElseThrow(), state);
+            return new RestorePoint(
+                    BackupPlan.of(plan).orElseThrow(),
+                    RecoveryTarget.parse(state),
+                    isInclusive,
+                    Optional.ofNullable(timeline).map(RestorePoint::parseTimeline),
+                    Optional.ofNullable(backup));
         } catch (IllegalArgumentException wrong) {
             throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
         }
@@ -117,6 +144,15 @@ final class RestoreCommand implements Callable<Integer> {
                 config.path(surroundings.environment()).toAbsolutePath().toString(),
                 "--to",
                 state));
+        if (isInclusive) {
+            same.add("--inclusive");
+        }
+        if (timeline != null) {
+            same.addAll(List.of("--timeline", timeline));
+        }
+        if (backup != null) {
+            same.addAll(List.of("--backup", backup));
+        }
         if (stanza != null) {
             same.addAll(List.of("--stanza", stanza));
         }

@@ -10,13 +10,37 @@ import java.util.Optional;
  *
  * @param obstacles reasons to refuse, each with its remedy
  * @param returnsTo the data that the primary returns to; empty for other operations
+ * @param recoveryPlan how the primary reaches the target of a restore; empty for other operations
+ * @param recovered where the recovery has ended, once the restore is done
  */
-public record Findings(List<String> obstacles, List<Warning> warnings, Optional<Retained> returnsTo) {
+public record Findings(
+        List<String> obstacles,
+        List<Warning> warnings,
+        Optional<Retained> returnsTo,
+        Optional<RecoveryPlan> recoveryPlan,
+        Optional<RecoveryResult> recovered) {
     public static final Findings NONE = of(List.of());
 
     public Findings {
         obstacles = List.copyOf(obstacles);
         warnings = List.copyOf(warnings);
+    }
+
+    public Findings(List<String> obstacles, List<Warning> warnings, Optional<Retained> returnsTo) {
+        this(obstacles, warnings, returnsTo, Optional.empty(), Optional.empty());
+    }
+
+    public static Findings of(RecoveryPlan plan) {
+        return new Findings(List.of(), mild(plan.warnings()), Optional.empty(), Optional.of(plan), Optional.empty());
+    }
+
+    /** Adds the result of a restore, whose warnings include those of its plan. */
+    public Findings with(RecoveryResult result) {
+        return new Findings(obstacles, mild(result.warnings()), returnsTo, recoveryPlan, Optional.of(result));
+    }
+
+    private static List<Warning> mild(List<String> texts) {
+        return texts.stream().map(text -> new Warning(text, false)).toList();
     }
 
     public static Findings of(List<String> obstacles) {

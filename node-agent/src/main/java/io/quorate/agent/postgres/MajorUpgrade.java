@@ -33,6 +33,12 @@ public interface MajorUpgrade {
      * @param after the same of the new data
      * @param release major release of the new data
      * @param extensions script that brings extensions to the versions of the new release; empty when there is none to run
+     * @param recovered where the recovery of a restore has ended; empty for other operations
      */
-    record NewSystem(long before, long after, int release, Optional<Path> extensions) {}
+    record NewSystem(
+            long before, long after, int release, Optional<Path> extensions, Optional<RecoveryResult> recovered) {
+        public NewSystem(long before, long after, int release, Optional<Path> extensions) {
+            this(before, after, release, extensions, Optional.empty());
+        }
+    }
 }

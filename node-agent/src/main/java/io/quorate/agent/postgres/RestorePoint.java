@@ -1,66 +1,79 @@
 package io.quorate.agent.postgres;
 
-import java.time.DateTimeException;
+import io.quorate.consensus.model.Timeline;
 import java.time.OffsetDateTime;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
- * The state that data are brought back to: the latest that the archive has, that of a time, or that of a backup's end.
+ * Describes the state that the operator wants restored.
  *
- * @param time with its offset from UTC
- * @param label of the backup; empty for the last one before the time
+ * @param isInclusive the target transaction, or the WAL record that starts at the target LSN, is replayed too
+ * @param timeline the timeline to follow; empty for the one on which the cluster was at the target
+ * @param backup label of the backup to start from, even if it is damaged; empty for the newest suitable one
  */
-public record RestorePoint(BackupPlan plan, Optional<OffsetDateTime> time, Optional<String> label) {
-    private static final String LATEST = "latest";
-    private static final Pattern LABEL = Pattern.compile("[0-9]{8}-[0-9]{6}F(_[0-9]{8}-[0-9]{6}[DI])?");
-
-    /**
-     * @param wish {@code latest}, a time such as 2026-12-23T07:33:11+01:00, or a backup's label
-     * @throws IllegalArgumentException if it is none of these; the message is for people
-     */
-    public static RestorePoint of(BackupPlan plan, String wish) {
-        if (wish.equals(LATEST)) {
-            return new RestorePoint(plan, Optional.empty(), Optional.empty());
+public record RestorePoint(
+        BackupPlan plan,
+        RecoveryTarget target,
+        boolean isInclusive,
+        Optional<Timeline> timeline,
+        Optional<String> backup) {
+    /** @throws IllegalArgumentException if the options do not fit the target, with a message for the operator */
+    public RestorePoint {
+        if (isInclusive
+                && !(target instanceof RecoveryTarget.Location || target instanceof RecoveryTarget.Transaction)) {
+            throw new IllegalArgumentException("--inclusive applies only to the targets lsn:LSN and xid:ID");
         }
-        if (LABEL.matcher(wish).matches()) {
-            return new RestorePoint(plan, Optional.empty(), Optional.of(wish));
+        if (backup.isPresent() && !RecoveryTarget.LABEL.matcher(backup.get()).matches()) {
+            throw new IllegalArgumentException("invalid value \"" + backup.get()
+                    + "\" for --backup: expected a backup label such as 20261223-104625F");
         }
-        try {
-            return new RestorePoint(plan, Optional.of(OffsetDateTime.parse(wish)), Optional.empty());
-        } catch (DateTimeException wrong) {
+        if (target instanceof RecoveryTarget.BackupEnd && (timeline.isPresent() || backup.isPresent())) {
             throw new IllegalArgumentException(
-                    "'" + wish
-                            + "' is no state to restore: expected latest, a time with its offset from UTC such as 2026-12-23T07:33:11+01:00, or a backup's label",
-                    wrong);
+                    "--timeline and --backup do not apply when the target is the end of a backup");
         }
+    }
+
+    /** @throws IllegalArgumentException if {@link RecoveryTarget#parse} refuses the target */
+    public static RestorePoint of(BackupPlan plan, String target) {
+        return new RestorePoint(plan, RecoveryTarget.parse(target), false, Optional.empty(), Optional.empty());
+    }
+
+    /** Validates the value of the option {@code --timeline}. */
+    public static Timeline parseTimeline(String text) {
+        if (!text.matches("[1-9][0-9]{0,9}") || Long.parseLong(text) > 0xFFFF_FFFFL) {
+            throw new IllegalArgumentException(
+                    "invalid value \"" + text + "\" for --timeline: expected a decimal number from 1 to 4294967295");
+        }
+        return new Timeline(Long.parseLong(text));
     }
 
     public boolean isLatest() {
-        return time.isEmpty() && label.isEmpty();
+        return target instanceof RecoveryTarget.Latest;
     }
 
-    /**
-     * The backup that it begins with; empty when none will do.
-     *
-     * @param present identifier of the cluster's database system; empty where there is no cluster yet. The latest state is one of that
-     */
-    public Optional<StoredBackup> source(List<StoredBackup> backups, Optional<Long> present) {
-        return backups.stream()
-                .filter(backup ->
-                        !isLatest() || (!backup.isFormer() && present.orElse(backup.system()) == backup.system()))
-                .filter(backup -> label.map(backup.label()::equals).orElse(true))
-                .filter(backup -> time.map(wanted -> backup.end().isBefore(wanted.toInstant()))
-                        .orElse(true))
-                .max(Comparator.comparing(StoredBackup::end));
+    public Optional<OffsetDateTime> time() {
+        return target instanceof RecoveryTarget.Time wanted ? Optional.of(wanted.time()) : Optional.empty();
     }
 
     @Override
     public String toString() {
-        return label.map(name -> "the end of backup " + name)
-                .or(() -> time.map(moment -> "the state of " + moment))
-                .orElse("the latest state");
+        return state() + timeline.map(number -> " on timeline " + number).orElse("");
+    }
+
+    private String state() {
+        String side = isInclusive ? "the state after " : "the state before ";
+        if (target instanceof RecoveryTarget.BackupEnd end) {
+            return "the end of backup " + end.label();
+        }
+        if (target instanceof RecoveryTarget.Location location) {
+            return side + "LSN " + location.lsn();
+        }
+        if (target instanceof RecoveryTarget.Transaction transaction) {
+            return side + "the commit of transaction " + transaction.id();
+        }
+        if (target instanceof RecoveryTarget.Named named) {
+            return "the restore point \"" + named.name() + "\"";
+        }
+        return time().map(moment -> "the state of " + moment).orElse("the latest state");
     }
 }

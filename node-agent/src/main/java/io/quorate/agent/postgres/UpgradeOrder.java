@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param restore a state of before, out of a backup
  * @param isUndo with {@code backTo}: the operator asked to undo a restore, so the order must not undo an upgrade
  * @param showsWarnings the client displays warnings. Otherwise a severe warning is a reason to refuse
+ * @param recoveryPlan with {@code restore}: the plan that the check has made, and whose backup it has copied
  */
 public record UpgradeOrder(
         int release,
@@ -18,17 +19,25 @@ public record UpgradeOrder(
         Optional<Long> backTo,
         Optional<RestorePoint> restore,
         boolean isUndo,
-        boolean showsWarnings) {
+        boolean showsWarnings,
+        Optional<RecoveryPlan> recoveryPlan) {
     public static UpgradeOrder toVersion(int release, boolean isLinked, boolean showsWarnings) {
-        return new UpgradeOrder(release, isLinked, Optional.empty(), Optional.empty(), false, showsWarnings);
+        return new UpgradeOrder(
+                release, isLinked, Optional.empty(), Optional.empty(), false, showsWarnings, Optional.empty());
     }
 
     public static UpgradeOrder toRetained(long system, boolean isUndo, boolean showsWarnings) {
-        return new UpgradeOrder(0, false, Optional.of(system), Optional.empty(), isUndo, showsWarnings);
+        return new UpgradeOrder(
+                0, false, Optional.of(system), Optional.empty(), isUndo, showsWarnings, Optional.empty());
     }
 
     public static UpgradeOrder toRestore(RestorePoint point) {
-        return new UpgradeOrder(0, false, Optional.empty(), Optional.of(point), false, false);
+        return new UpgradeOrder(0, false, Optional.empty(), Optional.of(point), false, false, Optional.empty());
+    }
+
+    /** Returns the order that carries out what the check has prepared. */
+    public UpgradeOrder after(Findings check) {
+        return new UpgradeOrder(release, isLinked, backTo, restore, isUndo, showsWarnings, check.recoveryPlan());
     }
 
     /** Returns the name of the operation in messages. */

@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.MajorUpgrade.NewSystem;
+import io.quorate.agent.postgres.RecoveryResult;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.consensus.log.ClusterLog;
@@ -15,11 +16,13 @@ import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -119,9 +122,13 @@ public final class ServerUpgrade implements AutoCloseable {
                     .addKeyValue("operation", asked.order().operation())
                     .log(warning.text());
         }
-        return change(asked) instanceof ActionResult.Failed<Void> failed
+        AtomicReference<Optional<RecoveryResult>> recovered = new AtomicReference<>(Optional.empty());
+        Asked planned = new Asked(asked.order().after(findings), asked.requestedBy(), asked.phases());
+        return change(planned, result -> recovered.set(Optional.of(result))) instanceof ActionResult.Failed<Void> failed
                 ? ActionResult.failed(failed.reason())
-                : prepared;
+                : ActionResult.done(Objects.requireNonNull(recovered.get())
+                        .map(findings::with)
+                        .orElse(findings));
     }
 
     /** An earlier client shows only obstacles before it asks for confirmation, so it must not get past a severe warning. */
@@ -144,10 +151,11 @@ public final class ServerUpgrade implements AutoCloseable {
         return text + (shown < obstacles.size() ? "; and " + (obstacles.size() - shown) + " more obstacles" : "");
     }
 
-    private ActionResult<Void> change(Asked asked) {
+    private ActionResult<Void> change(Asked asked, Consumer<RecoveryResult> recovered) {
         asked.phases().accept("stopping PostgreSQL");
         CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
-        ActionResult<List<PendingRestart>> back = restart.around(phase -> outcome.complete(whileDown(asked, phase)))
+        ActionResult<List<PendingRestart>> back = restart.around(
+                        phase -> outcome.complete(whileDown(asked, phase, recovered)))
                 .join();
         Optional<String> failure = outcome.getNow(Optional.of("PostgreSQL was not stopped"));
         if (failure.isPresent()) {
@@ -163,7 +171,7 @@ public final class ServerUpgrade implements AutoCloseable {
     }
 
     /** On the operation thread. Returns what went wrong. */
-    private Optional<String> whileDown(Asked asked, Consumer<String> operation) {
+    private Optional<String> whileDown(Asked asked, Consumer<String> operation, Consumer<RecoveryResult> recovered) {
         ClusterState state = log.applied().state();
         Epoch epoch = state.lastEpoch();
         tell(asked, operation, work(asked.order()));
@@ -185,6 +193,7 @@ public final class ServerUpgrade implements AutoCloseable {
             return Optional.of(
                     "whether the cluster has taken the new data is not known: the log decides, see 'clusterctl events'");
         }
+        system.recovered().ifPresent(recovered.andThen(result -> asked.phases().accept(result.summary())));
         system.extensions()
                 .ifPresent(script -> asked.phases()
                         .accept("extensions have later versions now: run psql -f " + script + " on " + self

@@ -107,33 +107,6 @@ class BackupPlanTest {
     }
 
     @Test
-    void a_restore_begins_with_the_last_backup_before_the_state() {
-        List<StoredBackup> all = List.of(
-                backup("full", "2026-12-20T01:00:00Z"),
-                backup("incr", "2026-12-21T01:00:00Z"),
-                backup("incr", "2026-12-22T01:00:00Z"));
-        assertThat(RestorePoint.of(plan(), "latest").source(all, Optional.of(7L)))
-                .contains(all.get(2));
-        assertThat(RestorePoint.of(plan(), "2026-12-21T12:00+01:00").source(all, Optional.of(7L)))
-                .contains(all.get(1));
-        assertThat(RestorePoint.of(plan(), "2026-12-20T01:00:30Z").source(all, Optional.of(7L)))
-                .isEmpty();
-        assertThat(RestorePoint.of(plan(), "20261220-010000F").source(all, Optional.of(7L)))
-                .isEmpty();
-    }
-
-    @Test
-    void the_latest_state_is_never_one_of_before_a_restore() {
-        RestorePoint latest = RestorePoint.of(plan(), "latest");
-        assertThat(latest.source(List.of(former()), Optional.empty())).isEmpty();
-        assertThat(latest.source(List.of(backup("full", "2026-12-20T01:00:00Z")), Optional.of(8L)))
-                .as("the stanza has not heard of the new data yet")
-                .isEmpty();
-        assertThat(RestorePoint.of(plan(), "2026-12-24T00:00Z").source(List.of(former()), Optional.of(8L)))
-                .isPresent();
-    }
-
-    @Test
     void backups_that_somebody_else_has_made_go_only_when_that_is_said() {
         BackupPlan usual = BackupPlan.of(Map.of("backup.stanza", "shop", "backup.repository", "/srv"))
                 .orElseThrow();

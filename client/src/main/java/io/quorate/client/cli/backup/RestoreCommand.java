@@ -5,20 +5,22 @@ import io.quorate.client.Outcome;
 import io.quorate.client.cli.invocation.Confirmation;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
-import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.cli.invocation.Timeouts;
-import io.quorate.client.render.BackupText;
 import io.quorate.client.render.RestartText;
+import io.quorate.client.render.RestoreText;
 import io.quorate.client.view.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.UpgradeProgress;
-import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -54,9 +56,27 @@ public final class RestoreCommand implements Callable<Integer> {
                 "latest: all that the primary has logged.",
                 "A time: what was committed before it, such as '2026-12-23 07:33:11'. Without an offset from UTC it is one of this machine.",
                 "A label of 'clusterctl backup list': the end of that backup.",
-                "Standard: latest."
+                "lsn:LSN or xid:ID: the state just before that WAL location, or before that transaction committed.",
+                "name:NAME: a restore point of pg_create_restore_point.",
+                "Default: latest."
             })
     private String wish = WantedState.LATEST;
+
+    @Option(names = "--inclusive", description = "Also replay the transaction of xid:ID, or the record at lsn:LSN.")
+    private boolean isInclusive;
+
+    @Option(
+            names = "--timeline",
+            paramLabel = "NUMBER",
+            description = "Follow this timeline. Default: the one on which the cluster was at the target.")
+    private @Nullable String timeline;
+
+    @Option(
+            names = "--backup",
+            paramLabel = "LABEL",
+            description =
+                    "Start from this backup, even if it is damaged. Default: the newest undamaged one that leads to the target.")
+    private @Nullable String backup;
 
     @Option(
             names = "--undo",
@@ -76,18 +96,27 @@ public final class RestoreCommand implements Callable<Integer> {
         if (isUndo) {
             return new RestoreUndo(invocation, spec, steps).run().number();
         }
-        WantedState wanted;
-        try {
-            wanted = WantedState.parse(wish, ZoneId.systemDefault());
-        } catch (IllegalArgumentException wrong) {
-            throw new ParameterException(spec.commandLine(), "--to: " + wrong.getMessage(), wrong);
-        }
+        RestoreTarget wanted = target();
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
             Trial trial = withPrimary(client, wanted);
             return invocation
                     .report(trial.status(), status -> restore(client, status, trial.check(), wanted, mustAsk))
                     .number();
+        }
+    }
+
+    private RestoreTarget target() {
+        WantedState state;
+        try {
+            state = WantedState.parse(wish, ZoneId.systemDefault());
+        } catch (IllegalArgumentException wrong) {
+            throw new ParameterException(spec.commandLine(), "--to: " + wrong.getMessage(), wrong);
+        }
+        try {
+            return RestoreTarget.of(state, isInclusive, Optional.ofNullable(timeline), Optional.ofNullable(backup));
+        } catch (IllegalArgumentException wrong) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
         }
     }
 
@@ -99,7 +128,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     /** The lease of a primary that is out of reach has to end first: then nothing writes but the next one. */
-    private Trial withPrimary(ClusterClient client, WantedState wanted) {
+    private Trial withPrimary(ClusterClient client, RestoreTarget wanted) {
         Timeouts patience = Timeouts.of(invocation.timeout(FAILOVER));
         Trial trial = trial(client, wanted);
         if (trial.lacksPrimary()) {
@@ -111,7 +140,7 @@ public final class RestoreCommand implements Callable<Integer> {
         return trial;
     }
 
-    private Trial trial(ClusterClient client, WantedState wanted) {
+    private Trial trial(ClusterClient client, RestoreTarget wanted) {
         Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUESTION));
         if (!(status instanceof Outcome.Done<ClusterStatus> done) || !hasPrimary(done.value())) {
             return new Trial(
@@ -120,13 +149,19 @@ public final class RestoreCommand implements Callable<Integer> {
                             "there is no primary. Where no node can become one, found the cluster anew on the backup: 'quorate-agent restore'"));
         }
         Timeouts since = Timeouts.of(CHECK);
-        return new Trial(
-                status,
-                client.upgrade(
-                        done.value(),
-                        request(wanted, true),
-                        progress -> tell(progress, since),
-                        invocation.atLeast(CHECK)));
+        Outcome<UpgradeProgress> check = client.upgrade(
+                done.value(),
+                wanted.request(true),
+                progress -> tell(progress, since),
+                invocation.atLeast(wanted.needsSearch() ? LONGEST : CHECK));
+        if (check instanceof Outcome.Invalid<UpgradeProgress> invalid && wanted.needsCurrentAgent()) {
+            return new Trial(
+                    status,
+                    new Outcome.Refused<>("the agent of " + done.value().getPrimary()
+                            + " does not support this target or its options (it answered: " + invalid.reason()
+                            + "). Install the current version of Quorate on that node"));
+        }
+        return new Trial(status, check);
     }
 
     private static boolean hasPrimary(ClusterStatus status) {
@@ -140,27 +175,28 @@ public final class RestoreCommand implements Callable<Integer> {
             ClusterClient client,
             ClusterStatus status,
             Outcome<UpgradeProgress> check,
-            WantedState wanted,
+            RestoreTarget wanted,
             boolean mustAsk) {
         return invocation.report(check, possible -> {
+            RestoreText plan = new RestoreText(possible.getRestore(), possible.getWarningsList());
             if (steps.isDryRun()) {
                 invocation.result(
-                        () -> BackupText.done("restore", "possible", 0),
-                        () -> words(wanted) + " can be restored (nothing was changed)\n");
+                        () -> plan.json("possible", 0),
+                        () -> wanted.describe() + " can be restored (nothing was changed)\n" + plan.warningLines());
                 return ExitCode.OK;
             }
             if (mustAsk
                     && !Confirmation.isGiven(
                             invocation,
-                            "Take cluster " + status.getCluster() + " back to " + words(wanted)
-                                    + "? Clients lose what was written after it.")) {
+                            "Take cluster " + status.getCluster() + " back to " + wanted.describe()
+                                    + "? Clients lose what was written after it, including what they write from now on.")) {
                 return ExitCode.REFUSED;
             }
-            return restore(client, status, wanted);
+            return restore(client, status, wanted.from(possible.getRestore().getBackup()), plan.warnings());
         });
     }
 
-    private ExitCode restore(ClusterClient client, ClusterStatus status, WantedState wanted) {
+    private ExitCode restore(ClusterClient client, ClusterStatus status, RestoreTarget wanted, List<String> announced) {
         Timeouts since = Timeouts.of(invocation.timeout(LONGEST));
         return invocation.report(
                 invocation
@@ -169,31 +205,22 @@ public final class RestoreCommand implements Callable<Integer> {
                                 client,
                                 status.getPrimary(),
                                 timeout -> client.upgrade(
-                                        status, request(wanted, false), progress -> tell(progress, since), timeout)),
+                                        status, wanted.request(false), progress -> tell(progress, since), timeout)),
                 last -> {
                     long elapsed = since.elapsed().toMillis();
+                    RestoreText text = new RestoreText(
+                            last.getRestore(),
+                            Stream.concat(announced.stream(), last.getWarningsList().stream())
+                                    .distinct()
+                                    .toList());
                     invocation.result(
-                            () -> BackupText.done("restore", "restored", elapsed),
+                            () -> text.json("restored", elapsed),
                             () -> RestartText.progress(elapsed, "restored", status.getPrimary() + " takes writes")
-                                    + "\nThe other nodes clone it anew ('clusterctl wait --for healthy' waits for them).\n"
+                                    + "\n" + text.result()
+                                    + "The other nodes clone it anew ('clusterctl wait --for healthy' waits for them).\n"
                                     + "The data of before are kept beside the restored ones: 'clusterctl restore --undo' returns to them.\n");
                     return ExitCode.OK;
                 });
-    }
-
-    private static String words(WantedState wanted) {
-        if (wanted.time().isPresent()) {
-            return "the state of " + wanted.text();
-        }
-        return wanted.text().equals(WantedState.LATEST) ? "the latest state" : "the end of backup " + wanted.text();
-    }
-
-    private static UpgradeServerRequest request(WantedState wanted, boolean isDryRun) {
-        return UpgradeServerRequest.newBuilder()
-                .setRestore(wanted.text())
-                .setDryRun(isDryRun)
-                .setRequestedBy(Requester.name())
-                .build();
     }
 
     private void tell(UpgradeProgress progress, Timeouts since) {

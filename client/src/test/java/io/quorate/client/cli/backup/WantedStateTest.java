@@ -45,4 +45,31 @@ class WantedStateTest {
     void anything_else_is_refused(String typed) {
         assertThatThrownBy(() -> WantedState.parse(typed, BERLIN)).hasMessageContaining("expected latest");
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2026-02-30 02:30:00, no such date or time",
+        "2026-02-29 02:30:00+01, no such date or time",
+        "2026-12-23 24:00:00, no such date or time",
+        "2016-12-31 23:59:60Z, no such date or time",
+        "2026-12-23 07:33:11+19, no such date or time",
+        "2026-12-23 07:33.5, expected latest",
+        "2026-12-23 07:33:11+01UTC, expected latest",
+        "2026-03-29 02:30:00, does not exist in Europe/Berlin",
+        "2026-10-25 02:30:00, add the offset +02:00 for the first or +01:00 for the second",
+        "lsn:0/0, expected a WAL location",
+        "lsn:3000060, expected a WAL location",
+        "xid:2, expected a decimal transaction ID",
+        "xid:0x10, expected a decimal transaction ID",
+        "name:, expected a restore point name",
+    })
+    void a_target_is_never_guessed(String typed, String message) {
+        assertThatThrownBy(() -> WantedState.parse(typed, BERLIN)).hasMessageContaining(message);
+    }
+
+    @Test
+    void an_offset_selects_one_of_the_repeated_times() {
+        assertThat(WantedState.parse("2026-10-25 02:30:00+01", BERLIN).time())
+                .contains(Instant.parse("2026-10-25T01:30:00Z"));
+    }
 }

@@ -1,6 +1,8 @@
 package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.RecoveryPlan;
+import io.quorate.agent.postgres.RecoveryResult;
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
@@ -9,6 +11,7 @@ import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.restore.RestoredData;
 import io.quorate.agent.process.DataDirectoryProcesses;
 import io.quorate.agent.process.FileTree;
@@ -16,7 +19,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Puts a backup into the place of this node's data before there are any. They become those of an ordinary server, which a founding can adopt. */
@@ -58,17 +63,29 @@ public final class FreshRestore {
         on.writer().makeDirectory(on.files().logDirectory());
         on.writer().makeDirectory(on.files().socketDirectory());
         RestoredData restored = new RestoredData(on, point, place);
-        StoredBackup source = restored.source(deadline);
+        RecoveryPlan plan = restored.plan(system -> Optional.empty(), List.of(), phases, deadline);
+        StoredBackup source = plan.backup();
+        phases.accept("begins with the backup " + source.label() + ", which ended at " + source.end()
+                + plan.lineage()
+                        .map(lineage -> ", and follows timeline " + lineage.timeline())
+                        .orElse(""));
+        plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
         restored.fetch(source, List.of(), phases, deadline);
         phases.accept("replaying WAL up to " + point);
-        restored.recover(deadline);
+        RecoveryResult result = restored.recover(plan, new RetainedDirectories(on.files()).haveTablespaces(), deadline);
         on.writer().rename(place, data);
-        String done = "restored " + point + " into " + data + ": start the agent, and found the cluster on it";
-        return source.isFormer()
-                ? List.of(
-                        done,
-                        "the stanza has gone on with other data since, and takes no WAL of these: give the new cluster another one"
-                                + " with 'clusterctl backup setup --stanza NAME'")
-                : List.of(done);
+        List<String> report = new ArrayList<>();
+        report.add("restored " + point + " into " + data + ": start the agent, and found the cluster on it");
+        report.add(result.summary());
+        if (point.isLatest()) {
+            report.add("the archive ends there: commits that the old cluster had not archived are lost");
+        }
+        result.warnings().forEach(warning -> report.add("warning: " + warning));
+        if (source.isFormer()) {
+            report.add(
+                    "the stanza has gone on with other data since, and takes no WAL of these: give the new cluster another one"
+                            + " with 'clusterctl backup setup --stanza NAME'");
+        }
+        return report;
     }
 }

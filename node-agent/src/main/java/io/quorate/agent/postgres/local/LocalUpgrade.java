@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.lifecycle.Attempts;
+import io.quorate.agent.postgres.rejoin.RestoreRun;
 import io.quorate.agent.postgres.rejoin.UpgradeCheck;
 import io.quorate.agent.postgres.rejoin.UpgradePlaces;
 import io.quorate.agent.postgres.rejoin.UpgradeRun;
@@ -44,8 +45,11 @@ final class LocalUpgrade implements MajorUpgrade {
             if (!findings.obstacles().isEmpty() || !isPrimary()) {
                 return findings;
             }
+            if (order.restore().isPresent()) {
+                return new RestoreRun(on, order.restore().get()).prepare(isTrial, phases, deadline);
+            }
             UpgradeRun run = new UpgradeRun(on, order);
-            List<String> refusals = run.prepare(isTrial, phases, deadline);
+            List<String> refusals = run.prepare(deadline);
             if (isTrial || !refusals.isEmpty()) {
                 run.discard();
             }

@@ -1,18 +1,14 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.Findings;
-import io.quorate.agent.postgres.RestorePoint;
-import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsTrial;
-import io.quorate.agent.postgres.restore.RestoredData;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -44,9 +40,8 @@ public final class UpgradeCheck {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         new DirectoryPlaces(on).requireRenamable();
         if (order.restore().isPresent()) {
-            return isStandby(deadline)
-                    ? Findings.NONE
-                    : Findings.of(restoreObstacles(order.restore().get(), deadline));
+            // RestoreRun checks the rest on the primary.
+            return Findings.NONE;
         }
         int present = DataDirectoryLook.majorVersion(on.files().data())
                 .orElseThrow(() -> new OperationFailed(
@@ -87,20 +82,6 @@ public final class UpgradeCheck {
         try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
             return session.isTrue("SELECT pg_is_in_recovery()");
         }
-    }
-
-    private List<String> restoreObstacles(RestorePoint point, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        Path incoming = Staging.RESTORE.incoming(on.files());
-        StoredBackup source = new RestoredData(on, point, incoming).source(deadline);
-        CloneRoom room = new CloneRoom();
-        room.add(incoming, source.databaseBytes());
-        room.add(on.settings().reserved());
-        return room
-                .shortage()
-                .map(shortage -> "there is no room for the restored data beside the present ones: " + shortage)
-                .stream()
-                .toList();
     }
 
     private static List<String> slots(ServerSession session) throws SQLException {

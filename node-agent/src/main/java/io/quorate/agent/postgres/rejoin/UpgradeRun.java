@@ -2,8 +2,6 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.postgres.MajorUpgrade.NewSystem;
-import io.quorate.agent.postgres.RestorePoint;
-import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
@@ -15,7 +13,6 @@ import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.restore.PgBackRest;
 import io.quorate.agent.postgres.restore.RestoredData;
 import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
@@ -23,12 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /** Makes the data of another major release beside the present ones, with PostgreSQL's own pg_upgrade. */
 public final class UpgradeRun {
@@ -53,23 +47,11 @@ public final class UpgradeRun {
 
     /**
      * Beside a primary that runs. What pg_upgrade has against it, in its words; none when it can begin.
-     *
-     * @param isTrial nothing follows
      */
-    public List<String> prepare(boolean isTrial, Consumer<String> phases, Deadline deadline)
+    public List<String> prepare(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         UpgradePlaces.clear(on);
         if (order.backTo().isPresent()) {
-            return List.of();
-        }
-        if (order.restore().isPresent()) {
-            StoredBackup source = restored().source(deadline);
-            phases.accept("begins with the backup " + source.label() + " (" + WalWords.size(source.databaseBytes())
-                    + "), which ended at " + source.end());
-            phases.accept(loss(order.restore().get(), source));
-            if (!isTrial) {
-                fetch(source, phases, deadline);
-            }
             return List.of();
         }
         PostgresPrograms later = on.programs().ofRelease(order.release(), deadline);
@@ -80,39 +62,6 @@ public final class UpgradeRun {
         List<String> arguments = arguments(on.files().data(), deadline);
         arguments.add("--check");
         return UpgradeComplaint.of(later.runIn(fresh, "pg_upgrade", arguments, deadline), fresh);
-    }
-
-    private static String loss(RestorePoint point, StoredBackup source) {
-        if (point.isLatest()) {
-            return "clients lose nothing that this node has logged";
-        }
-        Instant since = point.time().map(OffsetDateTime::toInstant).orElse(source.end());
-        Duration span = Duration.between(since, Instant.now());
-        return "clients lose what was committed since " + since + ": the last "
-                + (span.toMinutes() < 2 ? span.toSeconds() + " s" : span.toMinutes() + " min");
-    }
-
-    private void fetch(StoredBackup source, Consumer<String> phases, Deadline deadline)
-            throws IOException, SQLException, OperationFailed, InterruptedException {
-        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
-            // A recovery knows that it has come to its time by a commit after it.
-            String unused = session.text("SELECT txid_current()");
-        }
-        List<String> elsewhere = new RestoredPlaces(on)
-                .arguments(new PgBackRest(on, order.restore().orElseThrow().plan()).tablespaces(source, deadline));
-        boolean isWhole = false;
-        try {
-            restored().fetch(source, elsewhere, phases, deadline);
-            isWhole = true;
-        } finally {
-            if (!isWhole) {
-                places.discardNew();
-            }
-        }
-    }
-
-    private RestoredData restored() {
-        return new RestoredData(on, order.restore().orElseThrow(), fresh);
     }
 
     /** Nothing is left of a trial. */
@@ -128,13 +77,18 @@ public final class UpgradeRun {
             throw new NotBegun(
                     "PostgreSQL was not shut down in order, its state is '" + control.state() + "': try again");
         }
+        Optional<RestoredData.Recovered> restored = order.restore().isPresent()
+                ? Optional.of(new RestoreRun(on, order.restore().get())
+                        .recover(order.recoveryPlan().orElseThrow(), deadline))
+                : Optional.empty();
         long after = order.backTo().isPresent()
                 ? bringBack(order.backTo().get())
-                : order.restore().isPresent() ? recover(deadline) : upgrade(deadline);
+                : restored.isPresent() ? restored.get().system() : upgrade(deadline);
         new StandingFence(fresh).restore();
         int release = DataDirectoryLook.majorVersion(fresh)
                 .orElseThrow(() -> new OperationFailed("the new data in " + fresh + " have no PG_VERSION"));
-        NewSystem made = new NewSystem(control.systemIdentifier(), after, release, extensions());
+        NewSystem made = new NewSystem(
+                control.systemIdentifier(), after, release, extensions(), restored.map(RestoredData.Recovered::result));
         places.made();
         return made;
     }
@@ -160,28 +114,6 @@ public final class UpgradeRun {
         places.moveOld();
         on.writer().rename(kept, fresh);
         return system;
-    }
-
-    /** With the present configuration: that of the backup may be older than what the cluster relies on. */
-    private long recover(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        places.begin(DataDirectoryLook.majorVersion(fresh));
-        places.moveOld();
-        long system =
-                restored().recoverAsNew(origin(), new RetainedDirectories(on.files()).haveTablespaces(), deadline);
-        new RestoredPlaces(on).moveWal(old, new ServerFiles(fresh, on.files().state()));
-        new FormerConfiguration(on.writer()).copy(old.data(), fresh);
-        return system;
-    }
-
-    /** The data that the backup is of: the present ones, or those that an earlier restore has kept. */
-    private Optional<ServerFiles> origin() throws IOException {
-        Optional<Long> system = DataDirectoryLook.systemIdentifier(
-                new ServerFiles(fresh, on.files().state()));
-        if (system.isEmpty() || system.equals(DataDirectoryLook.systemIdentifier(old))) {
-            return system.map(same -> old);
-        }
-        return UpgradePlaces.kept(on, system.get())
-                .map(place -> new ServerFiles(place, on.files().state()));
     }
 
     private long upgrade(Deadline deadline) throws IOException, OperationFailed, InterruptedException {

@@ -57,7 +57,7 @@ if [ -n "$segment" ] && [ -n "$waldump" ]; then
     # Its exit code says nothing later: it fails at the end of every segment.
     "$waldump" --version >/dev/null 2>&1 || refuse "$waldump cannot be run, so it is not known whether $name makes a tablespace"
     if makes_tablespace; then
-        refuse "$name makes a tablespace, and would write into that of the present data: use a later backup, or another host"
+        refuse "$name makes a tablespace, and its replay could write into a tablespace of the present or of retained data: use a later backup, or another host"
     fi
 fi
 # Also of a later timeline: the next primary may have taken over within it.
