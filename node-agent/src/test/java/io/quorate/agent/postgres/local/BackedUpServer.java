@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +32,7 @@ final class BackedUpServer implements AutoCloseable {
     final Path repository;
     final Path config;
     final BackupPlan plan;
+    private final Map<LocalPostgresServer, ServerUpkeep> upkeeps = new HashMap<>();
 
     BackedUpServer() throws IOException {
         servers = TestServers.create(2);
@@ -81,8 +83,13 @@ final class BackedUpServer implements AutoCloseable {
         Files.writeString(config, options, StandardOpenOption.APPEND);
     }
 
+    /** Returns the same instance until the agent restarts, as in the agent. */
+    private ServerUpkeep upkeep() {
+        return upkeeps.computeIfAbsent(primary.server(), LocalPostgresServer::upkeep);
+    }
+
     ServerBackups backups() {
-        return primary.server().upkeep().backups();
+        return upkeep().backups();
     }
 
     String backUp(String type) throws IOException, InterruptedException {
@@ -113,7 +120,7 @@ final class BackedUpServer implements AutoCloseable {
 
     private boolean isArchiveCaughtUp() {
         try {
-            ServerArchive archive = primary.server().upkeep().archive();
+            ServerArchive archive = upkeep().archive();
             List<String> unused = archive.look(List.of(), LIMIT);
             long timeline = Long.parseLong(
                     primary.query("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")
