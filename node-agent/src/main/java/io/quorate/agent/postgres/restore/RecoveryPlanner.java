@@ -121,7 +121,26 @@ final class RecoveryPlanner {
                             : "backup " + all.get(all.size() - 1).label() + " ended later, at "
                                     + all.get(all.size() - 1).end());
         }
-        long system = earlier.get(0).system();
+        // After an undo, the newest backup before the time can be of data that were no longer in use.
+        List<NotBegun> refusals = new ArrayList<>();
+        for (long system : earlier.stream().map(StoredBackup::system).distinct().toList()) {
+            try {
+                return toTime(
+                        earlier.stream()
+                                .filter(backup -> backup.system() == system)
+                                .toList(),
+                        system,
+                        time);
+            } catch (NotBegun refusal) {
+                refusals.add(refusal);
+                warnings.clear();
+            }
+        }
+        throw refusals.get(0);
+    }
+
+    private RecoveryPlan toTime(List<StoredBackup> earlier, long system, Instant time)
+            throws IOException, OperationFailed, InterruptedException {
         try (SystemWal wal = archive.open(system)) {
             TimelineChoice choice = choice(wal, system);
             Lineage lineage =
