@@ -57,6 +57,24 @@ groups:
           summary: "No write is acknowledged in {{ $labels.cluster }}: too few standbys stream"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratewriteswait
 
+      - alert: QuorateWritesRefused
+        expr: quorate_writes_refused == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The primary {{ $labels.node }} of {{ $labels.cluster }} refuses clients or their writes"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratewritesrefused
+
+      - alert: QuorateDiskFull
+        expr: quorate_disk_space_exhausted == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A volume on {{ $labels.node }} of {{ $labels.cluster }} is almost full"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratediskfull
+
       - alert: QuorateArchiveStuck
         expr: quorate_alarm_archive_stuck == 1
         labels:
@@ -72,6 +90,42 @@ groups:
         annotations:
           summary: "Backups of {{ $labels.cluster }}: {{ $labels.alarm }} on {{ $labels.node }}"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratebackuptrouble
+
+      - alert: QuorateWraparoundNear
+        expr: quorate_wraparound_near == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.cluster }} is approaching transaction ID or multixact wraparound"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratewraparoundnear
+
+      - alert: QuorateDiskSpaceLow
+        expr: quorate_disk_space_low == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A volume on {{ $labels.node }} of {{ $labels.cluster }} is low on space"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratediskspacelow
+
+      - alert: QuorateServerStateUnknown
+        expr: quorate_server_check_failed == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The agent on {{ $labels.node }} of {{ $labels.cluster }} cannot check its PostgreSQL"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quorateserverstateunknown
+
+      - alert: QuorateReplayStopped
+        expr: quorate_replay_stopped == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} does not replay WAL"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratereplaystopped
 
       - alert: QuorateStandbyLags
         expr: quorate_lag_bytes > 16 * 1024 * 1024

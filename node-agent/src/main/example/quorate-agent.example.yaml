@@ -207,7 +207,8 @@ raft:
   election_timeout_min: 700ms
   # Unit: duration (ms, s, min, h). Default: 1200ms.
   election_timeout_max: 1200ms
-  # With less free space on the volume of raft_directory the node gives up the lease: a full volume would end the log.
+  # With less free space on the volume of raft_directory a primary switches over to a standby that has enough. The agent also
+  # reserves this much (at most 256MB) in a file, which it releases when the volume is full.
   # Unit: size (kB, MB, GB, TB). Default: 64MB.
   min_free_space: 64MB
 

@@ -26,6 +26,8 @@ import io.quorate.agent.lifetime.StopWait;
 import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.loop.LoopThreads;
 import io.quorate.agent.loop.NodeParts;
+import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.peer.GroupWatch;
 import io.quorate.agent.peer.Participations;
@@ -34,6 +36,8 @@ import io.quorate.agent.peer.PeerService;
 import io.quorate.agent.peer.ProbeAnswers;
 import io.quorate.agent.peer.ProposalRouter;
 import io.quorate.agent.peer.StatusBoard;
+import io.quorate.agent.postgres.local.ServerHealth;
+import io.quorate.agent.postgres.local.ServerUpkeep;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.recovery.RecoveryWork;
@@ -93,18 +97,23 @@ public final class Agent implements AutoCloseable {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private Optional<AgentLoop> running = Optional.empty();
     private Optional<ClientSide> clientSide = Optional.empty();
+    private final RaftSpace space;
+    private final Optional<ServerHealth> health;
 
     private Agent(
             AgentConfig config,
             LocalServer local,
             OwnTransport transport,
             ServiceNotices notices,
-            int raftIncarnation) {
+            FoundingResult.Proceed founding) {
         this.notices = notices;
         this.transport = transport;
         this.config = config;
         this.local = local;
-        this.raftIncarnation = raftIncarnation;
+        this.raftIncarnation = founding.raftIncarnation();
+        this.space = new RaftSpace(
+                config, founding.recovery().map(RecoveryOrder::name).orElse(""));
+        this.health = local.upkeep().map(ServerUpkeep::health);
     }
 
     /**
@@ -120,7 +129,7 @@ public final class Agent implements AutoCloseable {
             OwnTransport transport,
             ServiceNotices notices)
             throws LogStartException, ListenException, InterruptedException {
-        Agent agent = new Agent(config, local, transport, notices, founding.raftIncarnation());
+        Agent agent = new Agent(config, local, transport, notices, founding);
         try {
             agent.open(founding);
             return agent;
@@ -139,8 +148,8 @@ public final class Agent implements AutoCloseable {
         ProposalRouter router = opened(new ProposalRouter(self, log, channels, group));
         StatusBoard board = new StatusBoard(System::nanoTime);
         TransportKeeper keeper = opened(TransportKeeper.start(transport, config, channels, () -> knowsMembers(log)));
-        StatusExchange exchange = opened(
-                new StatusExchange(self, config.httpUrl(), log, board, channels, group, local, keeper::problems));
+        StatusExchange exchange = opened(new StatusExchange(
+                self, config.httpUrl(), log, board, channels, group, local, keeper::problems, this::health));
         LeaseClock clock = new LeaseClock(new ProcUptimeClock());
         ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
         opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> endAtDeadline(journal, log)));
@@ -167,7 +176,24 @@ public final class Agent implements AutoCloseable {
         founding.stopAnswering();
         openApi(List.of(peers, cluster, clients.service()));
         openFor(clients, () -> new NodeSnapshots(identity(), exchange, clock, log), cluster.views());
+        opened(space).start(loop, () -> isServerStarting(log, exchange));
+        opened(new HealthMonitor(self, health, cluster.views()::now, router, journal))
+                .start();
         begin(loop, exchange);
+    }
+
+    private HealthReport health() {
+        return health.map(ServerHealth::report).orElse(HealthReport.UNCHECKED).and(space.issues());
+    }
+
+    /** Returns whether this node's PostgreSQL is down, or may be promoted soon. */
+    private static boolean isServerStarting(ClusterLog log, StatusExchange exchange) {
+        ClusterState state = log.applied().state();
+        return state.switchover().isPresent()
+                || (state.isFounded() && state.primary().isEmpty())
+                || exchange.own()
+                        .filter(own -> own.status().role() == NodeRole.UNKNOWN)
+                        .isPresent();
     }
 
     private RatisClusterLog openLog(FoundingResult.Proceed founding) throws LogStartException {
@@ -257,7 +283,6 @@ public final class Agent implements AutoCloseable {
     }
 
     private void begin(AgentLoop loop, StatusExchange exchange) throws InterruptedException {
-        opened(new RaftSpace(config, loop)).start();
         local.awaitTrial();
         loop.start();
         running = Optional.of(loop);
@@ -355,7 +380,10 @@ public final class Agent implements AutoCloseable {
         AgentLoop loop = running.orElseThrow();
         try {
             var stopped = CompletableFuture.anyOf(loop.stopServer(order.limit(), order::tell), left);
-            StopWait.await(stopped, order, () -> local.server().remarks().progress(), notices);
+            // The loop carries out no request after it has been fenced.
+            if (!space.hasStoppedServer()) {
+                StopWait.await(stopped, order, () -> local.server().remarks().progress(), notices);
+            }
         } catch (TimeoutException | ExecutionException failed) {
             String why = failed.getCause() == null
                     ? "this takes too long"

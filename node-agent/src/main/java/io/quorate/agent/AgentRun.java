@@ -77,6 +77,7 @@ final class AgentRun {
                             + " start the agent by bin/quorate-agent of the distribution");
         }
         notices.starting(LONGEST_START);
+        Optional<String> noSpace = RaftSpace.prepareStart(config);
         if (!end.begin(config.directories().state())) {
             return refuse(
                     AgentExit.PRECONDITION,
@@ -87,6 +88,9 @@ final class AgentRun {
         Optional<AgentExit> before = released.end();
         if (before.isPresent()) {
             return before.get();
+        }
+        if (noSpace.isPresent()) {
+            return refuse(AgentExit.PRECONDITION, noSpace.get());
         }
         Optional<SocketLink> link = linkSocket(config);
         AgentExit exit;

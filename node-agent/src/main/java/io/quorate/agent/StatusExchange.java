@@ -2,6 +2,7 @@ package io.quorate.agent;
 
 import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.loop.StatusSink;
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
@@ -30,6 +31,7 @@ final class StatusExchange implements StatusSink, AutoCloseable {
     private final StatusReporter reporter;
     private final LocalServer local;
     private final Supplier<List<String>> problems;
+    private final Supplier<HealthReport> health;
     private volatile Optional<NodeStatus> own = Optional.empty();
     private volatile long publishedAt;
 
@@ -46,7 +48,9 @@ final class StatusExchange implements StatusSink, AutoCloseable {
             PeerChannels channels,
             GroupWatch group,
             LocalServer local,
-            Supplier<List<String>> problems) {
+            Supplier<List<String>> problems,
+            Supplier<HealthReport> health) {
+        this.health = health;
         this.local = local;
         this.problems = problems;
         this.storage = storage;
@@ -75,13 +79,14 @@ final class StatusExchange implements StatusSink, AutoCloseable {
     @Override
     public void publish(NodeStatus status, boolean atOnce) {
         LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, storage.format());
-        NodeStatus complete = status.ofAgent(
-                httpUrl,
-                local.takesTls(),
-                local.archive().flatMap(ServerArchive::mark),
-                formats,
-                Stream.concat(problems.get().stream(), reporter.troubles().stream())
-                        .toList());
+        NodeStatus complete = status.withHealth(health.get())
+                .ofAgent(
+                        httpUrl,
+                        local.takesTls(),
+                        local.archive().flatMap(ServerArchive::mark),
+                        formats,
+                        Stream.concat(problems.get().stream(), reporter.troubles().stream())
+                                .toList());
         own = Optional.of(local.loadReport()
                 .flatMap(LoadReport::warning)
                 .map(complete::withNote)

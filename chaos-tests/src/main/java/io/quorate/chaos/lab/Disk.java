@@ -15,6 +15,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class Disk implements AutoCloseable {
     private static final long FILLED_BY_WRITING = 4 << 20;
+    private static final long FULL = 1 << 20;
+    private static final int FILL_ROUNDS = 20;
     private static final Duration RELEASE = Duration.ofSeconds(20);
     private static final Duration RELEASE_POLL = Duration.ofMillis(20);
 
@@ -98,18 +100,21 @@ public final class Disk implements AutoCloseable {
         }
     }
 
-    /** Every write fails with ENOSPC until {@link #empty}. Returns how many bytes are left. */
+    /** Every write fails with ENOSPC until {@link #empty}. An agent may release a part of its reserve afterwards. Returns the fewest bytes that were left. */
     public long fill() {
         Path filler = filler();
         long most = Math.max(1, free() - FILLED_BY_WRITING);
-        // The rest ends with an error once nothing fits any more.
-        Command.run(
-                "sh",
-                "-c",
-                "fallocate -l " + most + " '" + filler
-                        + "'; for size in 64k 512; do dd if=/dev/zero bs=$size 2>/dev/null >>'" + filler
-                        + "'; done; true");
-        return free();
+        Command.run("sh", "-c", "fallocate -l " + most + " '" + filler + "'; true");
+        long fewest = Long.MAX_VALUE;
+        for (int round = 0; round < FILL_ROUNDS && fewest >= FULL; round++) {
+            // This ends with an error once nothing fits any more.
+            Command.run(
+                    "sh",
+                    "-c",
+                    "for size in 64k 512; do dd if=/dev/zero bs=$size 2>/dev/null >>'" + filler + "'; done; true");
+            fewest = Math.min(fewest, free());
+        }
+        return fewest;
     }
 
     public void empty() {

@@ -161,12 +161,12 @@ final class AgentChecks {
     }
 
     private static String text(DiskFigures disk) {
-        String least = isNearItsLeast(disk) ? "; the agent leaves below " + Unit.BYTES.text(disk.getLeastBytes()) : "";
+        String least = isNearItsLeast(disk) ? "; raft.min_free_space is " + Unit.BYTES.text(disk.getLeastBytes()) : "";
         return disk.getUse() + ": " + percentFree(disk) + " % free, " + Unit.BYTES.text(disk.getFreeBytes()) + " ("
                 + disk.getPath() + ")" + least;
     }
 
-    /** The agent ends PostgreSQL before its log has no room left. */
+    /** Below {@code raft.min_free_space} a primary gives up its role if a standby has more space. */
     private static boolean isNearItsLeast(DiskFigures disk) {
         return disk.getFreeBytes() < 2 * disk.getLeastBytes();
     }

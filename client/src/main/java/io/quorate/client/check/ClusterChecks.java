@@ -2,6 +2,7 @@ package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
 import io.quorate.client.view.BackupState;
+import io.quorate.client.view.MemberHealth;
 import io.quorate.client.view.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
@@ -37,10 +38,14 @@ final class ClusterChecks {
         if (!isConfirmed(status)) {
             return UNCONFIRMED;
         }
-        Optional<String> obstacle = WritablePrimary.obstacle(status);
-        return obstacle.map(Judgement::critical)
-                .orElseGet(() ->
-                        Judgement.ok("clients can write on " + status.getPrimary() + ", epoch " + status.getEpoch()));
+        String writable = "clients can write on " + status.getPrimary() + ", epoch " + status.getEpoch();
+        return WritablePrimary.obstacle(status)
+                .map(Judgement::critical)
+                .or(() -> WritablePrimary.uncertainty(status).map(Judgement::unknown))
+                .or(() -> MemberHealth.ofPrimary(status)
+                        .warning()
+                        .map(why -> Judgement.warning(writable + ", but " + why)))
+                .orElseGet(() -> Judgement.ok(writable));
     }
 
     static Judgement sync(ClusterStatus status) {

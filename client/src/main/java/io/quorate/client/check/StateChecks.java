@@ -1,6 +1,7 @@
 package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.client.view.MemberHealth;
 import io.quorate.client.view.MemberRole;
 import io.quorate.client.view.MemberState;
 import io.quorate.client.view.MemberView;
@@ -19,9 +20,7 @@ final class StateChecks {
         MemberState state = view.state().get();
         return switch (state) {
             case RUNNING -> running(status, view);
-            case STREAMING ->
-                Judgement.ok("standby, streams"
-                        + view.upstream().map(from -> " from " + from).orElse(""));
+            case STREAMING -> streaming(view, MemberHealth.of(member));
             case CATCHING_UP, CLONING, REWINDING, STARTING ->
                 Judgement.warning("is " + state.word()
                         + view.operation().map(text -> " (" + text + ")").orElse(""));
@@ -29,6 +28,17 @@ final class StateChecks {
             case FENCED -> Judgement.critical("is fenced: it accepts no writes and does not stream");
             case UNREACHABLE -> Judgement.critical("its agent does not report");
         };
+    }
+
+    private static Judgement streaming(MemberView view, MemberHealth health) {
+        String text = "standby, streams"
+                + view.upstream().map(from -> " from " + from).orElse("");
+        return health.replayStop()
+                .or(health::refusal)
+                .map(why -> Judgement.warning(text + ", but " + why))
+                .or(() -> health.checkFailure().map(Judgement::unknown))
+                .or(() -> health.warning().map(why -> Judgement.warning(text + ", but " + why)))
+                .orElseGet(() -> Judgement.ok(text));
     }
 
     private static Judgement running(ClusterStatus status, MemberView view) {

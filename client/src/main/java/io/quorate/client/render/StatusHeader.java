@@ -64,6 +64,7 @@ final class StatusHeader {
         }
         return WritablePrimary.obstacle(status)
                 .map(why -> style.red("nobody can write: " + why))
+                .or(() -> WritablePrimary.uncertainty(status).map(why -> style.red("not known who writes: " + why)))
                 .orElse(style.bold(holder + " takes writes"));
     }
 

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** How a cluster is, as far as one status tells. A pause alone does not make it less than healthy. */
 public enum ClusterHealth {
-    /** One running primary that holds the lease, every standby streaming, every node reachable; confirmed by a majority. */
+    /** One running primary that holds the lease and accepts writes, every standby streaming and replaying, every node reachable; confirmed by a majority. */
     HEALTHY,
     /** Confirmed by a majority, and something is not as it should be. */
     DEGRADED,
@@ -19,7 +19,10 @@ public enum ClusterHealth {
         }
         List<MemberView> members =
                 status.getMembersList().stream().map(MemberView::of).toList();
-        boolean isHealthy = hasPrimary(status, members) && members.stream().allMatch(MemberView::isWell);
+        boolean isHealthy = hasPrimary(status, members)
+                && members.stream().allMatch(MemberView::isWell)
+                && status.getMembersList().stream()
+                        .allMatch(member -> MemberHealth.of(member).fault().isEmpty());
         return isHealthy ? HEALTHY : DEGRADED;
     }
 

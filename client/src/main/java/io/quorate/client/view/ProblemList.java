@@ -51,7 +51,7 @@ public final class ProblemList {
                     "no primary: nothing can be written",
                     "a failover takes some seconds; if this stays, look at the other problems and the agents' logs"));
         } else if (!status.getPrimary().isEmpty()) {
-            WritablePrimary.obstacle(status)
+            WritablePrimary.clusterObstacle(status)
                     .ifPresent(why -> problems.add(problem(
                             "",
                             "writes wait: " + why,

@@ -55,7 +55,12 @@ public final class Shortfall {
         Stream<String> rivals = members.stream()
                 .filter(member -> member.role() == MemberRole.PRIMARY && !isPrimary(member))
                 .map(member -> member.name() + " says that it is primary");
-        return Stream.of(writes(), doing(member -> !member.isWell()), rivals, solitude())
+        return Stream.of(
+                        writes(),
+                        doing(member -> !member.isWell()),
+                        rivals,
+                        solitude(),
+                        standbyFaults(Optional.empty()))
                 .flatMap(texts -> texts);
     }
 
@@ -86,10 +91,23 @@ public final class Shortfall {
         if (node.isPresent() && node.get().equals(status.getPrimary())) {
             return Stream.of(node.get() + " is primary");
         }
-        return doing(member -> member.role() != MemberRole.WITNESS
+        Stream<String> notStreaming = doing(member -> member.role() != MemberRole.WITNESS
                 && !isPrimary(member)
                 && !member.isIn(MemberState.STREAMING)
                 && node.map(member.name()::equals).orElse(true));
+        return Stream.concat(notStreaming, standbyFaults(node));
+    }
+
+    /** A WAL receiver also streams while nothing is replayed. */
+    private Stream<String> standbyFaults(Optional<String> node) {
+        return status.getMembersList().stream()
+                .filter(member -> MemberView.of(member).isIn(MemberState.STREAMING))
+                .filter(member -> node.map(member.getMember().getName()::equals).orElse(true))
+                .flatMap(member ->
+                        MemberHealth.of(member)
+                                .fault()
+                                .map(why -> "on " + member.getMember().getName() + ", " + why)
+                                .stream());
     }
 
     private Stream<String> pause(PauseState.Kind awaited) {
@@ -107,7 +125,7 @@ public final class Shortfall {
     }
 
     private Stream<String> writes() {
-        return WritablePrimary.obstacle(status).stream();
+        return WritablePrimary.obstacle(status).or(() -> WritablePrimary.uncertainty(status)).stream();
     }
 
     private Stream<String> doing(Predicate<MemberView> isMissing) {

@@ -221,7 +221,7 @@ class CheckupTest {
                 told(
                         "disk",
                         CRITICAL,
-                        "raft: 60 % free, 60 GB (/var/lib/quorate/raft); the agent leaves below 40 GB",
+                        "raft: 60 % free, 60 GB (/var/lib/quorate/raft); raft.min_free_space is 40 GB",
                         reply -> reply.setDisks(3, disk("raft", 60).setLeastBytes(40L << 30))),
                 told("disk", UNKNOWN, "/data hangs", reply -> reply.clearDisks().addUnknown("disks: /data hangs")));
     }

@@ -220,22 +220,6 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
     }
 
     /**
-     * Space that is left for the log. A full disk can cost the node its Raft identity: stop before.
-     *
-     * @throws IOException if the file system does not say
-     */
-    public long freeBytes() throws IOException {
-        Path existing = path.toAbsolutePath();
-        while (!Files.exists(existing) && existing.getParent() != null) {
-            existing = existing.getParent();
-        }
-        // Asking the file store fails where no mount is named for the root, as in a chroot. This does not, but its 0
-        // also says that it is not known.
-        long free = existing.toFile().getUsableSpace();
-        return free > 0 ? free : Files.getFileStore(existing).getUsableSpace();
-    }
-
-    /**
      * Refuses what Ratis would start with and should not, or would not start with and could not explain.
      *
      * @throws LogStartException saying what is wrong and what to do
@@ -252,7 +236,8 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         return groupDirectory().resolve(LOG).resolve(METADATA);
     }
 
-    Path groupDirectory() {
+    /** Returns the directory of this group. A further file directly in it affects neither Ratis nor the checks in this class. */
+    public Path groupDirectory() {
         return path.resolve(RaftNames.groupUuid(cluster, recovery).toString());
     }
 

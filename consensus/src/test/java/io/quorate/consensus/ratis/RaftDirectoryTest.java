@@ -218,11 +218,6 @@ class RaftDirectoryTest {
         return Files.readString(directory.groupDirectory().resolve("current/raft-meta"));
     }
 
-    @Test
-    void free_space_is_told_before_the_directory_exists() throws IOException {
-        assertThat(directory.freeBytes()).isPositive();
-    }
-
     private void writeMetadata(String content) throws IOException {
         Path log = Files.createDirectories(directory.groupDirectory().resolve("current"));
         Files.writeString(log.resolve("raft-meta"), content);

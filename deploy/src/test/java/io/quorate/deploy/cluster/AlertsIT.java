@@ -72,6 +72,12 @@ class AlertsIT {
     @CsvSource(delimiter = '|', textBlock = """
             QuorateTooFewCopies    | quorate_acknowledgements_missing | 0     | 1        | 1
             QuorateWritesWait      | quorate_writes_wait              | 0     | 1        | 1
+            QuorateWritesRefused   | quorate_writes_refused           | 0     | 1        | 1
+            QuorateDiskFull        | quorate_disk_space_exhausted     | 0     | 1        | 1
+            QuorateDiskSpaceLow    | quorate_disk_space_low           | 0     | 1        | 5
+            QuorateWraparoundNear  | quorate_wraparound_near          | 0     | 1        | 5
+            QuorateReplayStopped   | quorate_replay_stopped           | 0     | 1        | 5
+            QuorateServerStateUnknown | quorate_server_check_failed   | 0     | 1        | 5
             QuorateArchiveStuck    | quorate_alarm_archive_stuck      | 0     | 1        | 0
             QuorateBackupTrouble   | quorate_alarm_proof_failed       | 0     | 1        | 0
             QuorateStandbyLags     | quorate_lag_bytes                | 65536 | 17000000 | 5

@@ -76,6 +76,21 @@ class PageAndStatusTest {
                         cluster -> cluster.change(state -> state.change()
                                 .lease(state.lease().map(Lease::doubted))
                                 .build())),
+                situation(
+                        "a primary that was not checked yet",
+                        "not_known",
+                        cluster ->
+                                cluster.says(NODE_A, it -> it.getHealthBuilder().setServerChecked(false))),
+                situation(
+                        "a primary that refuses writes",
+                        "no",
+                        cluster -> cluster.says(
+                                NODE_A,
+                                it -> it.getHealthBuilder()
+                                        .setServerChecked(true)
+                                        .addFindingsBuilder()
+                                        .setCode("xid_limit")
+                                        .setDetail("database app"))),
                 situation("a vacancy", "no", PageAndStatusTest::vacate),
                 situation("strict without standbys", "no", cluster -> {
                     use(cluster, Durability.STRICT);

@@ -3,6 +3,9 @@ package io.quorate.agent.http;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
+import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.observation.HealthCondition.Effect;
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
@@ -38,6 +41,7 @@ final class Metrics {
         metrics.lease();
         metrics.server();
         snapshot.status().ifPresent(metrics::backups);
+        snapshot.status().flatMap(own -> own.remarks().health()).ifPresent(metrics::health);
         PatroniMetrics.add(snapshot, metrics.gauges);
         return metrics.gauges.text();
     }
@@ -131,6 +135,40 @@ final class Metrics {
                 snapshot.status()
                         .map(status -> status.problems().size()
                                 - status.remarks().notes().size()));
+    }
+
+    private void health(HealthReport report) {
+        boolean isRefused =
+                snapshot.isPrimary() && report.first(Effect.WRITES_REFUSED).isPresent();
+        if (isRefused || report.isCurrent()) {
+            add(
+                    "quorate_writes_refused",
+                    "1 on a primary whose PostgreSQL refuses clients or their writes.",
+                    isRefused);
+        }
+        add(
+                "quorate_server_check_failed",
+                "1 while the agent cannot determine the state of its running PostgreSQL.",
+                report.first(Effect.UNKNOWN).isPresent());
+        add(
+                "quorate_replay_stopped",
+                "1 on a standby whose WAL replay is paused or stalled.",
+                report.first(Effect.NOT_REPLAYING).isPresent()
+                        || snapshot.status().filter(NodeStatus::replayPaused).isPresent());
+        add(
+                "quorate_wraparound_near",
+                "1 on a primary that approaches transaction ID or multixact wraparound.",
+                report.has(HealthCondition.WRAPAROUND_NEAR));
+        add("quorate_xid_age", "Age of the oldest unfrozen transaction ID in any database.", report.xidAge());
+        add("quorate_multixact_age", "Age of the oldest multixact ID in any database.", report.multixactAge());
+        add(
+                "quorate_disk_space_low",
+                "1 while a volume of this node is low on space.",
+                report.has(HealthCondition.DISK_LOW));
+        add(
+                "quorate_disk_space_exhausted",
+                "1 while a volume of this node is full or almost full.",
+                report.isOutOfSpace());
     }
 
     private void backups(NodeStatus own) {

@@ -12,6 +12,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,17 +33,24 @@ public final class ServerCertificate {
      * 5929, 4.1), and where there is none libpq and PostgreSQL end the connection. False for what cannot be read: PostgreSQL says that itself.
      */
     public static boolean shutsOut(Path file) {
+        return read(file)
+                .filter(certificate ->
+                        WITHOUT_DIGEST.matcher(certificate.getSigAlgOID()).matches())
+                .isPresent();
+    }
+
+    /** Returns the server's own certificate in this file, or nothing if it cannot be read. */
+    public static Optional<X509Certificate> read(Path file) {
         try {
             Matcher first = FIRST.matcher(Files.isRegularFile(file) ? RawText.read(file) : "");
             if (!first.find()) {
-                return false;
+                return Optional.empty();
             }
             byte[] content = Base64.getMimeDecoder().decode(first.group(1));
-            X509Certificate certificate = (X509Certificate)
-                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(content));
-            return WITHOUT_DIGEST.matcher(certificate.getSigAlgOID()).matches();
+            return Optional.of((X509Certificate)
+                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(content)));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException unreadable) {
-            return false;
+            return Optional.empty();
         }
     }
 

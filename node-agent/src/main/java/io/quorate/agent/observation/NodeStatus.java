@@ -119,6 +119,11 @@ public record NodeStatus(
         return with(sequence, timeline, url, isTlsTaken, wholeArchive, logFormats, all);
     }
 
+    /** Returns the same status with those parts of the report that apply to its role. */
+    public NodeStatus withHealth(HealthReport report) {
+        return with(sequence, timeline, httpUrl, takesTls, archived, formats, remarks.withHealth(report.forRole(role)));
+    }
+
     /** Returns the same status with one more note. */
     public NodeStatus withNote(String note) {
         return with(sequence, timeline, httpUrl, takesTls, archived, formats, remarks.andNote(note));

@@ -11,9 +11,15 @@ import java.util.stream.Stream;
  * @param problems what else is wrong, in sentences
  * @param notes what harms nobody
  * @param restartWaits settings take effect with the server's next start
+ * @param health empty from an agent of an earlier version; the text of each issue is also among the problems
  */
 public record Remarks(
-        Optional<String> cause, List<String> problems, List<String> notes, boolean restartWaits, BackupReport backups) {
+        Optional<String> cause,
+        List<String> problems,
+        List<String> notes,
+        boolean restartWaits,
+        BackupReport backups,
+        Optional<HealthReport> health) {
     public static final Remarks NONE = of(List.of());
 
     /** Marks a note that reports the progress of a long operation, as in "checkpoint in progress for 12 s: 180 MB written". */
@@ -30,6 +36,16 @@ public record Remarks(
         notes = List.copyOf(notes);
     }
 
+    /** Creates remarks without a health report. */
+    public Remarks(
+            Optional<String> cause,
+            List<String> problems,
+            List<String> notes,
+            boolean restartWaits,
+            BackupReport backups) {
+        this(cause, problems, notes, restartWaits, backups, Optional.empty());
+    }
+
     /** Of a node that has nothing to say of backups. */
     public Remarks(Optional<String> cause, List<String> problems, List<String> notes, boolean restartWaits) {
         this(cause, problems, notes, restartWaits, BackupReport.NONE);
@@ -42,13 +58,41 @@ public record Remarks(
     /** The same with one problem more. */
     public Remarks and(String problem) {
         return new Remarks(
-                cause, Stream.concat(problems.stream(), Stream.of(problem)).toList(), notes, restartWaits, backups);
+                cause,
+                Stream.concat(problems.stream(), Stream.of(problem)).toList(),
+                notes,
+                restartWaits,
+                backups,
+                health);
     }
 
     /** Returns the same remarks with one more note. */
     public Remarks andNote(String note) {
         return new Remarks(
-                cause, problems, Stream.concat(notes.stream(), Stream.of(note)).toList(), restartWaits, backups);
+                cause,
+                problems,
+                Stream.concat(notes.stream(), Stream.of(note)).toList(),
+                restartWaits,
+                backups,
+                health);
+    }
+
+    /** Lists the issues as the first problems, where earlier agents and clients show them. An issue replaces the problem that it quotes. */
+    Remarks withHealth(HealthReport report) {
+        Stream<String> others = problems.stream()
+                .filter(text -> report.issues().stream()
+                        .noneMatch(issue -> issue.equals(issue.condition().issue(text))));
+        List<String> all = Stream.concat(report.issues().stream().map(HealthIssue::text), others)
+                .toList();
+        return new Remarks(cause, all, notes, restartWaits, backups, Optional.of(report));
+    }
+
+    /** Returns the health issue that has this text among the problems. */
+    public Optional<HealthIssue> issueOf(String problem) {
+        return health.stream()
+                .flatMap(report -> report.issues().stream())
+                .filter(issue -> issue.text().equals(problem))
+                .findFirst();
     }
 
     /** Returns the note about the progress of the long operation that is running. */

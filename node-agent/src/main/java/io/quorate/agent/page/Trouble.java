@@ -80,7 +80,12 @@ record Trouble(Harm harm, Optional<NodeId> node, String what, String remedy) {
             NodeStatus status = seen.status();
             status.operation().ifPresent(text -> shown.put(text, Discretion.ofRule(text)));
             Stream.concat(status.problems().stream(), status.notElectable().stream())
-                    .forEach(text -> shown.put(text, Discretion.ofNode(text)));
+                    .forEach(text -> shown.put(
+                            text,
+                            status.remarks()
+                                    .issueOf(text)
+                                    .map(issue -> issue.condition().summary() + Discretion.CUT)
+                                    .orElseGet(() -> Discretion.ofNode(text))));
         }
         shown.entrySet()
                 .removeIf(entry -> entry.getKey().isEmpty() || entry.getKey().equals(entry.getValue()));

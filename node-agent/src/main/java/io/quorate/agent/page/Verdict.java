@@ -2,6 +2,9 @@ package io.quorate.agent.page;
 
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.HealthCondition.Effect;
+import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.model.ClusterSettings;
@@ -39,7 +42,23 @@ record Verdict(Writes writes, String headline, String detail) {
         }
         return obstacle(view)
                 .map(why -> new Verdict(Writes.NO, "Nobody can write", why))
-                .orElseGet(() -> new Verdict(Writes.YES, view.holder().orElseThrow() + " takes writes", ""));
+                .orElseGet(() -> byServer(view, view.holder().orElseThrow()));
+    }
+
+    /** Shows only the summary of a condition, because its detail names databases and paths. */
+    private static Verdict byServer(ClusterView view, NodeId primary) {
+        Optional<HealthReport> health =
+                view.fresh(primary).flatMap(status -> status.remarks().health());
+        Optional<HealthIssue> refusal = health.flatMap(report -> report.first(Effect.WRITES_REFUSED));
+        if (refusal.isPresent()) {
+            return new Verdict(
+                    Writes.NO,
+                    "Nobody can write",
+                    "on " + primary + ", " + refusal.get().condition().summary());
+        }
+        return health.map(HealthReport::isCurrent).orElse(true)
+                ? new Verdict(Writes.YES, primary + " takes writes", "")
+                : notKnown(primary + " is primary, but its agent has no recent check of PostgreSQL.");
     }
 
     private static Verdict notKnown(String why) {

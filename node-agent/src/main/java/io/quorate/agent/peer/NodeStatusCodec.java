@@ -73,6 +73,7 @@ public final class NodeStatusCodec {
                 .setRestartWaits(remarks.restartWaits())
                 .addAllNotes(remarks.notes().stream().limit(MAX_PROBLEMS).toList())
                 .addAllProblems(remarks.all().stream().limit(MAX_PROBLEMS).toList());
+        remarks.health().map(HealthReportCodec::encode).ifPresent(message::setHealth);
         if (!remarks.backups().equals(BackupReport.NONE)) {
             message.setBackups(BackupReportCodec.encode(remarks.backups()));
         }
@@ -173,7 +174,8 @@ public final class NodeStatusCodec {
                 problems,
                 notes,
                 message.getRestartWaits(),
-                BackupReportCodec.decode(message.getBackups()));
+                BackupReportCodec.decode(message.getBackups()),
+                message.hasHealth() ? Optional.of(HealthReportCodec.decode(message.getHealth())) : Optional.empty());
     }
 
     private static NodeId node(String field, String name) throws CodecException {

@@ -2,6 +2,9 @@ package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.observation.HealthCondition.Effect;
+import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
@@ -190,7 +193,20 @@ final class MemberProblems {
         return status.remarks().problems().stream()
                 .filter(text -> !isPossibleSuccessor(view, member)
                         || !status.notElectable().equals(Optional.of(text)))
-                .map(text -> Finding.of(member.id(), text, Remedies.ofProblem(text)));
+                .map(text -> status.remarks()
+                        .issueOf(text)
+                        .map(issue -> ofIssue(member, status, issue))
+                        .orElseGet(() -> Finding.of(member.id(), text, Remedies.ofProblem(text))));
+    }
+
+    private static Finding ofIssue(Member member, NodeStatus status, HealthIssue issue) {
+        HealthCondition condition = issue.condition();
+        boolean stopsWrites = status.role() == NodeRole.PRIMARY && condition.effect() == Effect.WRITES_REFUSED;
+        return Finding.of(
+                        member.id(),
+                        issue.text(),
+                        condition.remedy().replace("NODE", member.id().name()))
+                .withHarm(stopsWrites ? Harm.WRITES_WAIT : Harm.NODE);
     }
 
     /** Where it does not explain why the node does not stream. */

@@ -29,6 +29,11 @@ public final class Problems {
         byTopic.put(topic, List.copyOf(problems));
     }
 
+    /** Returns what was last reported about the topic. */
+    public synchronized List<String> reported(String topic) {
+        return byTopic.getOrDefault(topic, List.of());
+    }
+
     /** It is over, and whoever did it may look here for what has become of it: told for ten minutes. */
     public synchronized void tellForAWhile(String what) {
         past.put(what, Deadline.in(FOR_A_WHILE));

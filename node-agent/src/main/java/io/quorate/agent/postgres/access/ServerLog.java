@@ -8,7 +8,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.Optional;
@@ -17,6 +16,7 @@ import java.util.Optional;
 public final class ServerLog {
     private static final long LIMIT = 16L << 20;
     private static final int TAIL = 1500;
+    private static final int KEPT_WITHOUT_SPACE = 256 << 10;
 
     private final Path file;
 
@@ -42,14 +42,25 @@ public final class ServerLog {
         return Files.exists(file) ? Files.size(file) : 0;
     }
 
-    /** Copies and empties it when it has grown too large. The server goes on writing at its end, which is then the beginning. */
+    /** Copies and empties it when it has grown too large. The server goes on writing at its end, which is then the beginning. On a nearly full volume only the end is copied, so that the rotation frees space and cannot prevent a start. */
     public void keepBounded() throws IOException {
         if (size() <= LIMIT) {
             return;
         }
         Path older = file.resolveSibling(file.getFileName() + ".1");
-        Files.copy(file, older, StandardCopyOption.REPLACE_EXISTING);
+        Files.deleteIfExists(older);
+        if (file.toFile().getUsableSpace() > size() + 2 * LIMIT) {
+            Files.copy(file, older);
+            empty();
+        } else {
+            String end = since(file, 0, KEPT_WITHOUT_SPACE);
+            empty();
+            Files.writeString(older, end);
+        }
         owner.give(older);
+    }
+
+    private void empty() throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.truncate(0);
         }

@@ -30,6 +30,7 @@ public final class ServerSession implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofMillis(100);
     private static final String STATEMENT_TIMEOUT = "57014";
+    private static final String PROGRAM_LIMIT_EXCEEDED = "54000";
 
     private final Connection connection;
     private final boolean mayBeKept;
@@ -111,6 +112,29 @@ public final class ServerSession implements AutoCloseable {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
+    }
+
+    /** Runs a small statement that needs a transaction ID. Returns false if the server assigns none, to avoid wraparound. */
+    public boolean tryWithTransactionId(String sql) throws SQLException {
+        try {
+            execute(sql);
+            return true;
+        } catch (SQLException e) {
+            if (isTransactionIdRefused(e)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** Recognizes the wraparound limit, given the failure of a statement that is too small to exceed any other limit. */
+    public static boolean isTransactionIdRefused(SQLException e) {
+        return PROGRAM_LIMIT_EXCEEDED.equals(e.getSQLState());
+    }
+
+    /** Makes the WAL writer flush all WAL within three times {@code wal_writer_delay}. It needs no transaction ID, and does not wait. */
+    public void requestWalFlush() throws SQLException {
+        execute("SELECT pg_logical_emit_message(false, 'quorate', 'flush')");
     }
 
     /**

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 final class FileMistakes {
     private static final Logger LOG = LoggerFactory.getLogger(FileMistakes.class);
-    private static final String TOPIC = "mistakes in files";
+    static final String TOPIC = "mistakes in files";
 
     private final ServerContext on;
     /** The user's lines for clients that were tried last, and what came of it. */

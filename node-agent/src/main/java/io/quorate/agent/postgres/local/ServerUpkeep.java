@@ -10,7 +10,6 @@ import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
 import io.quorate.agent.postgres.slots.StandbySlots;
-import io.quorate.agent.postgres.upkeep.ClientRoom;
 import io.quorate.agent.postgres.upkeep.ClusterRoles;
 import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
 import io.quorate.agent.postgres.upkeep.SessionWarnings;
@@ -33,7 +32,6 @@ public final class ServerUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(ServerUpkeep.class);
     private static final String ROLES = "roles";
     private static final String SESSIONS = "settings for sessions";
-    private static final String ROOM = "room for clients";
     private static final String LIBRARIES = "libraries";
 
     private final ServerContext on;
@@ -92,6 +90,11 @@ public final class ServerUpkeep {
         }
     }
 
+    /** Creates the health checks of this server, for a thread of their own. */
+    public ServerHealth health() {
+        return new ServerHealth(on, System::nanoTime);
+    }
+
     /** The WAL archive that this server feeds, for a thread of its own. */
     public ServerArchive archive() {
         return archive;
@@ -129,7 +132,6 @@ public final class ServerUpkeep {
             new PendingRestarts(on.programs(), on.files()).tell(session, on.problems(), deadline);
             new ManagedFiles(on).writePassFile();
             on.problems().report(LIBRARIES, missingLibraries(session));
-            on.problems().report(ROOM, ClientRoom.problems(session));
             mistakes.look(session);
             lateSync.look(session);
             done.addAll(settings.takeBack(session, isInRecovery));

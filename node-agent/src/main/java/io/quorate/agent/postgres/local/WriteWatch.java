@@ -118,8 +118,12 @@ final class WriteWatch {
     private void run(WriteProgress of) {
         boolean isAnswered = false;
         try (ServerSession session = on.sessions().open(Deadline.in(LONGEST_PROBE))) {
-            session.execute(PROBE);
-            isAnswered = true;
+            if (session.tryWithTransactionId(PROBE)) {
+                isAnswered = true;
+            } else {
+                session.requestWalFlush();
+                isAnswered = writesToDisk();
+            }
         } catch (RefusedByServer refusal) {
             isAnswered = writesToDisk();
         } catch (SQLException e) {

@@ -127,7 +127,14 @@ final class PacedCheckpoint implements AutoCloseable {
     private Duration flushLatency(ServerSession.Poll whileWaiting)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         long start = System.nanoTime();
-        session.executeLong(FLUSH, deadline, whileWaiting);
+        try {
+            session.executeLong(FLUSH, deadline, whileWaiting);
+        } catch (SQLException e) {
+            // At the wraparound limit no client can commit either, so the checkpoint delays none.
+            if (!ServerSession.isTransactionIdRefused(e)) {
+                throw e;
+            }
+        }
         return Duration.ofNanos(System.nanoTime() - start);
     }
 

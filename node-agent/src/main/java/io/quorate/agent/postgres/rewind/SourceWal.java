@@ -133,7 +133,9 @@ public final class SourceWal {
         }
         if (target.lsn().isAfter(flushed)) {
             session.execute("SET synchronous_commit = local");
-            session.execute("SELECT txid_current()");
+            if (!session.tryWithTransactionId("SELECT txid_current()")) {
+                session.requestWalFlush();
+            }
         }
         while (target.lsn().isAfter(flushPosition())) {
             if (deadline.hasPassed()) {

@@ -162,28 +162,6 @@ class RefusalIT {
     }
 
     @Test
-    void clients_that_take_all_that_is_theirs_are_named_though_the_agent_gets_in() throws Exception {
-        servers.makePrimary(a);
-        lookAfter(a);
-        assertThat(a.server().problems()).isEmpty();
-        try (TakenConnections taken = TakenConnections.ofClients(a)) {
-            lookAfter(a);
-
-            assertThat(a.server().problems())
-                    .singleElement()
-                    .asString()
-                    .contains("no free connection for clients: 97 are open, and max_connections is 100");
-            assertThat(taken.areOpen()).isTrue();
-        }
-        servers.await(
-                () -> {
-                    lookAfter(a);
-                    return a.server().problems().isEmpty();
-                },
-                () -> "there is room: " + a.server().problems());
-    }
-
-    @Test
     void with_no_room_of_any_kind_the_agent_goes_on_with_what_it_has_and_notices_when_that_hangs() throws Exception {
         Files.writeString(a.settings().userConfig(), "max_wal_senders = 4\n");
         servers.makePrimary(a);

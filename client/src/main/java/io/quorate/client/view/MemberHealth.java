@@ -1,0 +1,81 @@
+package io.quorate.client.view;
+
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.HealthEffect;
+import io.quorate.proto.v1.HealthFinding;
+import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.NodeRole;
+import io.quorate.proto.v1.NodeStatus;
+import java.util.Optional;
+
+/** What a member's agent has found in its PostgreSQL. An agent of an earlier version reports nothing, which is not a failure. */
+public final class MemberHealth {
+    private final NodeStatus status;
+
+    private MemberHealth(NodeStatus status) {
+        this.status = status;
+    }
+
+    /** Ignores the last report of a member that is unreachable. */
+    public static MemberHealth of(MemberStatus member) {
+        return new MemberHealth(
+                MemberView.of(member).isIn(MemberState.UNREACHABLE)
+                        ? NodeStatus.getDefaultInstance()
+                        : member.getStatus());
+    }
+
+    public static MemberHealth ofPrimary(ClusterStatus cluster) {
+        return of(cluster.getMembersList().stream()
+                .filter(member -> member.getMember().getName().equals(cluster.getPrimary()))
+                .findFirst()
+                .orElse(MemberStatus.getDefaultInstance()));
+    }
+
+    /** Returns why the server refuses clients or their writes. */
+    public Optional<String> refusal() {
+        return first(HealthEffect.HEALTH_EFFECT_WRITES_REFUSED);
+    }
+
+    /** Returns why a standby does not apply the WAL that it receives. */
+    public Optional<String> replayStop() {
+        return status.getReplayPaused()
+                ? Optional.of("WAL replay is paused")
+                : first(HealthEffect.HEALTH_EFFECT_NOT_REPLAYING);
+    }
+
+    /** Returns why the agent's checks fail. */
+    public Optional<String> checkFailure() {
+        return first(HealthEffect.HEALTH_EFFECT_UNKNOWN);
+    }
+
+    /** Returns why the state of a running server is unknown, including the moment before its first check. */
+    public Optional<String> uncertainty() {
+        boolean isRunning =
+                status.getRole() == NodeRole.NODE_ROLE_PRIMARY || status.getRole() == NodeRole.NODE_ROLE_STANDBY;
+        boolean isPending =
+                isRunning && status.hasHealth() && !status.getHealth().getServerChecked();
+        return checkFailure()
+                .or(() -> isPending ? Optional.of("PostgreSQL has not been checked yet") : Optional.empty());
+    }
+
+    public Optional<String> warning() {
+        return first(HealthEffect.HEALTH_EFFECT_WARNING);
+    }
+
+    /** Returns why the member does not count as healthy although it is running or streaming. */
+    Optional<String> fault() {
+        boolean isPrimary = status.getRole() == NodeRole.NODE_ROLE_PRIMARY;
+        return (isPrimary ? refusal() : replayStop()).or(this::checkFailure);
+    }
+
+    private Optional<String> first(HealthEffect effect) {
+        return status.getHealth().getFindingsList().stream()
+                .filter(finding -> finding.getEffect() == effect)
+                .findFirst()
+                .map(MemberHealth::text);
+    }
+
+    private static String text(HealthFinding finding) {
+        return finding.getSummary() + ": " + finding.getDetail();
+    }
+}

@@ -1,0 +1,74 @@
+package io.quorate.client.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.client.Statuses;
+import io.quorate.client.view.AwaitedState;
+import io.quorate.client.view.ClusterHealth;
+import io.quorate.client.view.Shortfall;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.HealthEffect;
+import io.quorate.proto.v1.HealthFinding;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Shows that {@code check}, {@code wait} and the exit code of {@code status} agree about what an agent has found. */
+class ServerHealthChecksTest {
+    @ParameterizedTest
+    @CsvSource({
+        "0, WRITES_REFUSED, CRITICAL, DEGRADED",
+        "0, UNKNOWN, UNKNOWN, DEGRADED",
+        "0, WARNING, WARNING, HEALTHY",
+        "0, DISK_SPACE, OK, HEALTHY",
+        "1, NOT_REPLAYING, WARNING, DEGRADED",
+        "1, UNKNOWN, UNKNOWN, DEGRADED",
+        "1, WRITES_REFUSED, WARNING, HEALTHY"
+    })
+    void a_finding_decides_the_verdict(int member, String effect, Verdict verdict, ClusterHealth health) {
+        ClusterStatus.Builder builder = Statuses.healthy();
+        builder.getMembersBuilder(member)
+                .getStatusBuilder()
+                .getHealthBuilder()
+                .setServerChecked(true)
+                .addFindings(HealthFinding.newBuilder()
+                        .setEffect(HealthEffect.valueOf("HEALTH_EFFECT_" + effect))
+                        .setSummary("summary")
+                        .setDetail("detail"));
+        ClusterStatus status = builder.build();
+
+        Finding.Judgement judgement =
+                member == 0 ? ClusterChecks.primary(status) : StateChecks.role(status, status.getMembers(member));
+
+        assertThat(judgement.verdict()).isEqualTo(verdict);
+        assertThat(judgement.text().endsWith("summary: detail")).isEqualTo(verdict != Verdict.OK);
+        assertThat(ClusterHealth.of(status)).isEqualTo(health);
+        assertThat(missing("healthy", status).isEmpty()).isEqualTo(health == ClusterHealth.HEALTHY);
+    }
+
+    @Test
+    void a_primary_that_was_not_checked_yet_is_unknown_unless_its_agent_is_of_an_earlier_version() {
+        ClusterStatus.Builder status = Statuses.healthy();
+        assertThat(ClusterChecks.primary(status.build()).verdict()).isEqualTo(Verdict.OK);
+
+        status.getMembersBuilder(0).getStatusBuilder().getHealthBuilder().setServerChecked(false);
+
+        assertThat(ClusterChecks.primary(status.build()).verdict()).isEqualTo(Verdict.UNKNOWN);
+        assertThat(missing("primary", status.build())).containsExactly("on n1, PostgreSQL has not been checked yet");
+    }
+
+    @Test
+    void a_standby_with_paused_replay_does_not_count_as_streaming() {
+        ClusterStatus.Builder status = Statuses.healthy();
+        status.getMembersBuilder(1).getStatusBuilder().setReplayPaused(true);
+
+        assertThat(missing("streaming", status.build())).containsExactly("on n2, WAL replay is paused");
+        assertThat(missing("streaming=n3", status.build())).isEmpty();
+        assertThat(ClusterHealth.of(status.build())).isEqualTo(ClusterHealth.DEGRADED);
+    }
+
+    private static List<String> missing(String state, ClusterStatus status) {
+        return Shortfall.of(status, AwaitedState.parse(state));
+    }
+}

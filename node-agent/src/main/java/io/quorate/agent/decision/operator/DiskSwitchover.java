@@ -1,0 +1,46 @@
+package io.quorate.agent.decision.operator;
+
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.observation.HealthCondition.Effect;
+import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * Chooses the standby to which a primary without disk space switches over. Standbys usually fill up together with the primary, so only one
+ * without any warning about its disks qualifies. That also keeps the role from moving back and forth. Pure.
+ */
+public final class DiskSwitchover {
+    private DiskSwitchover() {}
+
+    /** Returns nothing unless this node is the primary, is out of disk space, and an operator's switchover would be accepted. */
+    public static Optional<NodeId> target(ClusterView view, NodeId self) {
+        boolean isNeeded = view.primary().equals(Optional.of(self))
+                && health(view, self).filter(HealthReport::isOutOfSpace).isPresent();
+        if (!isNeeded) {
+            return Optional.empty();
+        }
+        return view.dataMembersBut(Optional.of(self)).stream()
+                .sorted(Comparator.comparing(Member::priority).reversed().thenComparing(Member::id))
+                .map(Member::id)
+                // An agent that sends no report is of an earlier version, which exits below raft.min_free_space.
+                .filter(node -> health(view, node).map(DiskSwitchover::isFit).orElse(true))
+                .filter(node -> SwitchoverPreflight.check(view, Optional.of(node)) instanceof Preflight.Ready)
+                .findFirst();
+    }
+
+    private static boolean isFit(HealthReport health) {
+        return health.isCurrent()
+                && !health.has(HealthCondition.VOLUME_FULL)
+                && health.first(Effect.DISK_SPACE).isEmpty()
+                && health.first(Effect.NOT_REPLAYING).isEmpty();
+    }
+
+    private static Optional<HealthReport> health(ClusterView view, NodeId node) {
+        return view.fresh(node).map(NodeStatus::remarks).flatMap(remarks -> remarks.health());
+    }
+}

@@ -1,0 +1,41 @@
+package io.quorate.agent.disk;
+
+/**
+ * Decides how large a reserve file should be. PostgreSQL can use all space that is released, so the steps are small: a bulk load then fails
+ * with "No space left on device" while most of the reserve is still there. Pure.
+ *
+ * @param fullSize the size of the file while the volume has enough space
+ * @param minFree the free space that restoring the file must leave
+ */
+record ReservePolicy(long fullSize, long minFree) {
+    private static final long MB = 1 << 20;
+
+    /** Ratis extends its log by 256 kB at a time, and a snapshot has at most 500 kB. */
+    static final long RAFT_MINIMUM = MB;
+
+    /** The last part of the reserve is never released for PostgreSQL. It keeps the Raft log going for days. */
+    static final long AGENT_SHARE = 8 * MB;
+
+    /** A start or a promotion needs up to two new WAL segments. */
+    static final long FOR_SERVER_START = 40 * MB;
+
+    private static final long RELEASE_BELOW = 2 * MB;
+    private static final long RELEASE_TO = 4 * MB;
+    private static final long GROWTH = 4 * MB;
+
+    /** @param isServerStarting PostgreSQL has its WAL on this volume, and is about to be started or promoted */
+    long nextSize(long size, long free, boolean isServerStarting) {
+        long next = free < RELEASE_BELOW ? Math.max(0, size - (RELEASE_TO - free)) : size;
+        if (isServerStarting && free < FOR_SERVER_START) {
+            next = Math.min(next, Math.max(AGENT_SHARE, size - (FOR_SERVER_START - free)));
+        }
+        // On a small volume the reserve stays smaller, so that it does not cause the warning itself.
+        long keptFree = Math.max(FOR_SERVER_START, size < 2 * AGENT_SHARE ? minFree : 2 * minFree);
+        return Math.min(fullSize, free - GROWTH >= keptFree ? size + GROWTH : next);
+    }
+
+    /** Returns whether the next step would have to use the agent's share. */
+    static boolean isDownToAgentShare(long size, long free) {
+        return free < RELEASE_BELOW && size <= AGENT_SHARE;
+    }
+}

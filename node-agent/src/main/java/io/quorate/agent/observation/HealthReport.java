@@ -1,0 +1,61 @@
+package io.quorate.agent.observation;
+
+import io.quorate.agent.observation.HealthCondition.Effect;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What a node has found in its PostgreSQL and on its disks. Neither the lease nor an election depends on it.
+ *
+ * @param isServerChecked false until the running server has been checked for the first time
+ * @param issues the most harmful first
+ * @param xidAge the age of the oldest unfrozen transaction ID in any database
+ * @param multixactAge the age of the oldest multixact ID in any database
+ */
+public record HealthReport(
+        boolean isServerChecked, List<HealthIssue> issues, Optional<Long> xidAge, Optional<Long> multixactAge) {
+    public static final HealthReport UNCHECKED = new HealthReport(false, List.of(), Optional.empty(), Optional.empty());
+
+    public HealthReport {
+        issues = issues.stream()
+                .distinct()
+                .sorted(Comparator.comparing(HealthIssue::condition))
+                .toList();
+    }
+
+    public HealthReport and(List<HealthIssue> more) {
+        return with(Stream.concat(issues.stream(), more.stream()));
+    }
+
+    HealthReport forRole(NodeRole role) {
+        return with(issues.stream().filter(issue -> issue.condition().appliesTo(role)));
+    }
+
+    private HealthReport with(Stream<HealthIssue> others) {
+        return new HealthReport(isServerChecked, others.toList(), xidAge, multixactAge);
+    }
+
+    public Optional<HealthIssue> first(Effect effect) {
+        return issues.stream()
+                .filter(issue -> issue.condition().effect() == effect)
+                .findFirst();
+    }
+
+    public boolean has(HealthCondition condition) {
+        return issues.stream().anyMatch(issue -> issue.condition() == condition);
+    }
+
+    /** Returns whether the absence of an issue means that the server does not have it. */
+    public boolean isCurrent() {
+        return isServerChecked && first(Effect.UNKNOWN).isEmpty();
+    }
+
+    /** Returns whether a volume has so little space that writes fail or are about to. */
+    public boolean isOutOfSpace() {
+        return has(HealthCondition.VOLUME_FULL)
+                || has(HealthCondition.DISK_CRITICAL)
+                || has(HealthCondition.STOPPED_FOR_DISK);
+    }
+}

@@ -1,0 +1,57 @@
+package io.quorate.agent.peer;
+
+import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.observation.HealthReport;
+import io.quorate.proto.v1.HealthEffect;
+import io.quorate.proto.v1.HealthFigures;
+import io.quorate.proto.v1.HealthFinding;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/** Converts a node's health report to and from protobuf. Stateless. */
+final class HealthReportCodec {
+    private static final int MAX_ISSUES = 50;
+
+    private HealthReportCodec() {}
+
+    static HealthFigures encode(HealthReport report) {
+        HealthFigures.Builder message = HealthFigures.newBuilder().setServerChecked(report.isServerChecked());
+        report.issues().stream()
+                .limit(MAX_ISSUES)
+                .forEach(issue -> message.addFindings(HealthFinding.newBuilder()
+                        .setCode(issue.condition().code())
+                        .setEffect(encode(issue.condition().effect()))
+                        .setSummary(issue.condition().summary())
+                        .setDetail(issue.detail())));
+        report.xidAge().ifPresent(message::setXidAge);
+        report.multixactAge().ifPresent(message::setMultixactAge);
+        return message.build();
+    }
+
+    private static HealthEffect encode(HealthCondition.Effect effect) {
+        return switch (effect) {
+            case WRITES_REFUSED -> HealthEffect.HEALTH_EFFECT_WRITES_REFUSED;
+            case NOT_REPLAYING -> HealthEffect.HEALTH_EFFECT_NOT_REPLAYING;
+            case UNKNOWN -> HealthEffect.HEALTH_EFFECT_UNKNOWN;
+            case WARNING -> HealthEffect.HEALTH_EFFECT_WARNING;
+            case DISK_SPACE -> HealthEffect.HEALTH_EFFECT_DISK_SPACE;
+        };
+    }
+
+    /** Skips the conditions of later versions. Their text remains in the node's problems. */
+    static HealthReport decode(HealthFigures message) {
+        List<HealthIssue> issues = message.getFindingsList().stream()
+                .limit(MAX_ISSUES)
+                .flatMap(finding -> Arrays.stream(HealthCondition.values())
+                        .filter(condition -> condition.code().equals(finding.getCode()))
+                        .map(condition -> condition.issue(finding.getDetail())))
+                .toList();
+        return new HealthReport(
+                message.getServerChecked(),
+                issues,
+                message.hasXidAge() ? Optional.of(message.getXidAge()) : Optional.empty(),
+                message.hasMultixactAge() ? Optional.of(message.getMultixactAge()) : Optional.empty());
+    }
+}

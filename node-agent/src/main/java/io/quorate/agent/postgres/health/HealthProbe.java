@@ -1,0 +1,105 @@
+package io.quorate.agent.postgres.health;
+
+import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.TextOfFile;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.entry.RefusedByServer;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/**
+ * Runs all checks on one run of the server. It keeps a session of its own, so that the health query, on which the lease depends, never waits
+ * for it. Not thread-safe.
+ */
+public final class HealthProbe implements AutoCloseable {
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    private static final String SERVER = "SELECT pg_is_in_recovery(), current_setting('ssl') = 'on', "
+            + TextOfFile.bytes("current_setting('ssl_cert_file')")
+            + ", (SELECT backend_type = 'client backend' FROM pg_stat_activity WHERE pid = pg_backend_pid())";
+
+    private final ServerContext on;
+    private final AccessCheck access;
+    private final ReplicationCheck replication;
+    private Optional<ServerSession> kept = Optional.empty();
+
+    public HealthProbe(ServerContext on, LongSupplier nanoTime) {
+        this.on = on;
+        this.access = new AccessCheck(on);
+        this.replication = new ReplicationCheck(nanoTime);
+    }
+
+    /** Returns the server's volumes that are low on space. It needs no running server. */
+    public static List<HealthIssue> lowSpace(ServerContext on) throws IOException {
+        return new VolumeCheck(on).lowSpace();
+    }
+
+    /** Returns whether the next run needs no new backend. */
+    public boolean hasSession() {
+        return kept.isPresent();
+    }
+
+    public HealthReport run() throws IOException, SQLException {
+        ServerSession session;
+        try {
+            session = kept.isPresent() ? kept.get() : open();
+        } catch (RefusedByServer refusal) {
+            return refused(refusal);
+        }
+        kept = Optional.empty();
+        try {
+            Row server = new Row(session.row(SERVER));
+            HealthReport report = check(session, server);
+            // A session that uses one of max_wal_senders could lock out a standby.
+            kept = session.mayBeKept() && server.isTrue(3) ? Optional.of(session) : Optional.empty();
+            return report;
+        } finally {
+            if (kept.isEmpty()) {
+                session.close();
+            }
+        }
+    }
+
+    private ServerSession open() throws SQLException {
+        return HealthQuery.prepare(on.sessions().openNew(Deadline.in(LIMIT)), LIMIT);
+    }
+
+    /** A refusal that concerns only the agent's role or database says nothing about clients. */
+    private static HealthReport refused(RefusedByServer refusal) throws RefusedByServer {
+        if (!refusal.isForRoom() && !refusal.isForSession()) {
+            throw refusal;
+        }
+        HealthCondition condition =
+                refusal.isForRoom() ? HealthCondition.CONNECTIONS_EXHAUSTED : HealthCondition.CONNECTIONS_REFUSED;
+        return HealthReport.UNCHECKED.and(List.of(condition.issue(String.valueOf(refusal.getMessage()))));
+    }
+
+    private HealthReport check(ServerSession session, Row server) throws IOException, SQLException {
+        boolean isInRecovery = server.isTrue(0);
+        List<HealthIssue> issues = new ArrayList<>(access.run(session, Deadline.in(LIMIT)));
+        replication.run(session, isInRecovery).ifPresent(issues::add);
+        if (server.isTrue(1)) {
+            CertificateCheck.run(on.files().data().resolve(server.name(2)), Instant.now())
+                    .ifPresent(issues::add);
+        }
+        HealthReport report = WraparoundCheck.run(session, isInRecovery);
+        issues.addAll(new VolumeCheck(on).unwritable());
+        return report.and(issues);
+    }
+
+    @Override
+    public void close() {
+        kept.ifPresent(ServerSession::close);
+        kept = Optional.empty();
+    }
+}

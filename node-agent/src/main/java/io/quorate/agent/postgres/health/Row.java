@@ -1,0 +1,30 @@
+package io.quorate.agent.postgres.health;
+
+import io.quorate.agent.postgres.access.TextOfFile;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads the columns of one result row. */
+record Row(List<Optional<String>> columns) {
+    boolean isTrue(int column) {
+        return columns.get(column).filter("t"::equals).isPresent();
+    }
+
+    boolean isNull(int column) {
+        return columns.get(column).isEmpty();
+    }
+
+    /** Returns the empty string for NULL. */
+    String text(int column) {
+        return columns.get(column).orElse("");
+    }
+
+    long number(int column) {
+        return Long.parseLong(columns.get(column).orElseThrow());
+    }
+
+    /** Reads a column that was selected with {@link TextOfFile#bytes}, because shared catalogs mix the encodings of all databases. */
+    String name(int column) {
+        return TextOfFile.read(columns.get(column)).orElse("");
+    }
+}

@@ -1,0 +1,86 @@
+package io.quorate.agent.postgres.health;
+
+import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.DataVolumes;
+import io.quorate.agent.process.Volume;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Checks the volumes of the data directory, the WAL and the tablespaces. Blocks while a disk hangs. */
+final class VolumeCheck {
+    /** One WAL segment of the default size. With less, a write can fail at any moment. */
+    private static final long FULL = 16L << 20;
+
+    /** pg_basebackup, pg_rewind, pg_checksums and pgBackRest skip names with this prefix. */
+    private static final String PROBE_FILE = "pgsql_tmp.quorate";
+
+    private final ServerContext on;
+
+    VolumeCheck(ServerContext on) {
+        this.on = on;
+    }
+
+    /** Needs no running server. Skips the volumes of the Raft and state directories, which the agent monitors itself. */
+    List<HealthIssue> lowSpace() throws IOException {
+        Set<Long> seen = new HashSet<>();
+        seen.add(Volume.device(on.settings().reserved().directory()));
+        seen.add(Volume.device(on.files().state()));
+        List<HealthIssue> issues = new ArrayList<>();
+        for (Volume volume : volumes(seen)) {
+            if (volume.freeBytes() < FULL) {
+                issues.add(HealthCondition.DISK_CRITICAL.issue(volume.describe()));
+            } else if (volume.isLow()) {
+                issues.add(HealthCondition.DISK_LOW.issue(volume.describe()));
+            }
+        }
+        return issues;
+    }
+
+    /** Writes a small file, because free space shows neither a quota, nor exhausted inodes, nor a read-only file system. */
+    List<HealthIssue> unwritable() throws IOException {
+        List<HealthIssue> issues = new ArrayList<>();
+        for (Volume volume : volumes(new HashSet<>())) {
+            Optional<String> cause = volume.freeBytes() < FULL ? Optional.of(volume.describe()) : tryWrite(volume);
+            cause.map(HealthCondition.VOLUME_FULL::issue).ifPresent(issues::add);
+        }
+        return issues;
+    }
+
+    private Optional<String> tryWrite(Volume volume) {
+        // Other programs expect only WAL in pg_wal. A failed WAL write ends the server anyway.
+        if (volume.directory().equals(on.files().wal())) {
+            return Optional.empty();
+        }
+        boolean isData = volume.directory().equals(on.files().data());
+        Path file = (isData ? volume.directory().resolve("base") : volume.directory()).resolve(PROBE_FILE);
+        try {
+            try {
+                Files.write(file, new byte[1]);
+            } finally {
+                Files.deleteIfExists(file);
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of("could not write a file in " + volume.directory() + ": " + e);
+        }
+    }
+
+    private List<Volume> volumes(Set<Long> seenDevices) throws IOException {
+        List<Volume> volumes = new ArrayList<>();
+        for (Path directory : DataVolumes.of(on.files().data()).values()) {
+            Volume volume = Volume.of(directory);
+            if (seenDevices.add(volume.device())) {
+                volumes.add(volume);
+            }
+        }
+        return volumes;
+    }
+}
