@@ -118,7 +118,7 @@ public final class AdoptionKeeper implements AutoCloseable {
     void look(AdoptedServer adopted) throws IOException {
         adopted.look();
         ClusterState state = log.applied().state();
-        tellRecorded(state);
+        tellRecorded(adopted, state);
         if (areSettingsAwaited(state)) {
             if (state.isFounded() && FirstPrimary.bringer(view(state)).equals(Optional.of(self))) {
                 bringSettings(adopted, state);
@@ -149,13 +149,14 @@ public final class AdoptionKeeper implements AutoCloseable {
                 + settings.hbaLines().size() + " lines for clients";
         untold = Optional.of(new Note(state.lastEpoch(), "", what, found.left(), ""));
         boolean unused = isRecorded(state, settings);
-        adopted.tell(found.left());
     }
 
     /** By what has been applied: a proposal's outcome may be unknown. */
-    private void tellRecorded(ClusterState state) {
+    private void tellRecorded(AdoptedServer adopted, ClusterState state) {
         if (areSettingsRecorded(state)) {
             untold.ifPresent(journal::note);
+            // Only once: another attempt may have found the same lines in files with other names.
+            untold.map(Note::facts).ifPresent(adopted::tell);
             untold = Optional.empty();
         }
     }

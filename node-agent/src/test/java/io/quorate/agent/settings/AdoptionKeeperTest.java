@@ -116,6 +116,28 @@ class AdoptionKeeperTest {
     }
 
     @Test
+    void a_repeated_attempt_does_not_repeat_the_notes() throws IOException {
+        AdoptedServer adopted = server.adopted(Optional::empty);
+        AdoptionKeeper keeper = keeper(adopted);
+        hear(
+                Observations.standby(SELF),
+                Observations.empty(ClusterStates.NODE_B),
+                Observations.empty(ClusterStates.NODE_C));
+        keeper.look(adopted);
+        Files.copy(root.resolve("data/postgresql.conf"), root.resolve("own.conf"));
+        keeper.look(adopted);
+
+        ChangeSettings change = (ChangeSettings) log.proposed().get(0);
+        log.state(ClusterStates.founded()
+                .change()
+                .settingsVersions(List.of(change.version()))
+                .build());
+        keeper.look(adopted);
+
+        assertThat(server.remarks().notes()).singleElement().asString().contains("port (");
+    }
+
+    @Test
     void what_somebody_sets_before_there_is_a_primary_does_not_keep_the_servers_settings_away() throws IOException {
         AdoptedServer adopted = server.adopted(Optional::empty);
         log.state(ClusterStates.founded()
