@@ -38,14 +38,13 @@ final class BackupSchedule implements AutoCloseable {
     private final ServerBackups server;
     private final Chore backups;
     private final Chore proofs;
-    private final Chore dumps;
+    private final DumpSchedule dumps;
     private final ArchiveWait archive = new ArchiveWait();
     private final RepositoryMonitor repository;
     private final FailedVerifications failures;
     /** The newest sound backup at the last check. A new one is a reason to repeat a failed verification at once. */
     private Optional<String> newestBackup = Optional.empty();
 
-    private volatile Optional<Instant> lastDump = Optional.empty();
     /** What was learnt under other ones counts no more. */
     private volatile String circumstances = "";
 
@@ -58,7 +57,7 @@ final class BackupSchedule implements AutoCloseable {
                 new Chore("backup", new Chore.Patience(SOON, Duration.ofMinutes(10), 1), System::nanoTime, whenEnded);
         this.proofs = new Chore(
                 "proof", new Chore.Patience(AFTER_PROOF, Duration.ofHours(12), 0), System::nanoTime, whenEnded);
-        this.dumps = new Chore("dump", new Chore.Patience(SOON, Duration.ofHours(1), 1), System::nanoTime, whenEnded);
+        this.dumps = new DumpSchedule(server, whenEnded);
     }
 
     /** Ends what the proof of an earlier agent has left running. Never blocks. */
@@ -98,9 +97,8 @@ final class BackupSchedule implements AutoCloseable {
                                     || known.dueBackup(wanted, now, zone).isPresent())
                             .isPresent())
                     .ifPresent(wanted -> backups.offer(keeping(duties, wanted, Optional.empty())));
-            ofDumps.filter(wanted -> wanted.isDue(lastDump, now, zone))
-                    .ifPresent(wanted -> dumps.offer(dumping(wanted)));
         }
+        dumps.check(duties.isPrimary(), ofDumps, now);
         Optional<Instant> own = server.lastProof()
                 .filter(proof -> duties.state().systemIdentifier().equals(Optional.of(proof.system())))
                 .filter(proof -> !repository.lacks(proof.label()))
@@ -125,7 +123,11 @@ final class BackupSchedule implements AutoCloseable {
         }
         RepositoryFindings findings =
                 repository.findings(proved, backups.alarm().isPresent(), now);
-        tell(duties, plan.isPresent(), own, alarms(duties, findings, proved, now), findings.notes(), now);
+        Map<BackupAlarm, String> alarms = alarms(duties, findings, proved, now);
+        alarms.putAll(dumps.alarms(ofDumps, now));
+        List<String> notes =
+                Stream.concat(findings.notes().stream(), dumps.notes().stream()).toList();
+        tell(duties, plan.isPresent(), own, alarms, notes, now);
     }
 
     private synchronized void notice(Duties duties) throws IOException {
@@ -136,7 +138,6 @@ final class BackupSchedule implements AutoCloseable {
                 : "";
         if (present.isEmpty() || !present.equals(circumstances)) {
             circumstances = present;
-            lastDump = Optional.empty();
             backups.forget();
             dumps.forget();
         }
@@ -155,7 +156,6 @@ final class BackupSchedule implements AutoCloseable {
         });
         proofs.alarm().ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
         failures.alarm(duties).ifPresent(why -> all.put(BackupAlarm.PROOF_FAILED, why));
-        dumps.alarm().ifPresent(why -> all.put(BackupAlarm.DUMP_FAILED, why));
         return all;
     }
 
@@ -174,10 +174,10 @@ final class BackupSchedule implements AutoCloseable {
                 areWanted,
                 stock.flatMap(Stock::newest).map(age),
                 proved.filter(time -> areWanted).map(age),
-                lastDump.map(age),
+                dumps.last().map(age),
                 stock.flatMap(Stock::free),
-                Stream.of(backups, proofs, dumps)
-                        .flatMap(chore -> chore.progress().stream())
+                Stream.of(backups.progress(), proofs.progress(), dumps.progress())
+                        .flatMap(Optional::stream)
                         .toList(),
                 alarms.keySet(),
                 new RepositoryReport(
@@ -244,23 +244,10 @@ final class BackupSchedule implements AutoCloseable {
         return phases -> Optional.of(server.prove(plan, phases, LONGEST_STALL));
     }
 
-    private Chore.Work dumping(DumpPlan plan) {
-        return phases -> {
-            Instant now = Instant.now();
-            lastDump = server.lastDump(plan, now);
-            if (!plan.isDue(lastDump, now, ZoneId.systemDefault())) {
-                return Optional.empty();
-            }
-            phases.accept("under way");
-            String made = server.dump(plan, now, LONGEST_STALL);
-            lastDump = Optional.of(now);
-            return Optional.of(made);
-        };
-    }
-
     @Override
     public void close() {
-        Stream.of(backups, proofs, dumps).forEach(Chore::close);
+        Stream.of(backups, proofs).forEach(Chore::close);
+        dumps.close();
         repository.close();
     }
 }

@@ -23,6 +23,9 @@ public enum BackupAlarm {
             "the last proof of a backup is older than its schedule",
             "'clusterctl backup verify' makes one, or says why it cannot"),
     DUMP_FAILED("the databases cannot be dumped", "mend that; it is tried again by itself. The dumps of before stay"),
+    DUMP_OVERDUE(
+            "the last complete dump is older than its schedule",
+            "check whether the dump directory responds and whether pg_dump waits for a lock (pg_stat_activity)"),
     BACKUP_DAMAGED(
             "the newest backup is damaged",
             "if pages are damaged, repair them on the primary (REINDEX an index, or switch over to a standby with intact files). Then run 'clusterctl backup now --type full'. Older sound backups do not expire meanwhile"),

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.YearMonth;
@@ -28,6 +29,9 @@ public record DumpPlan(String directory, Timetable times, int daily, int weekly,
     public static final String PREFIX = "dump.";
 
     public static final String DIRECTORY = PREFIX + "directory";
+    /** A large dump takes hours. */
+    private static final Duration GRACE = Duration.ofHours(6);
+
     private static final String TIMES = PREFIX + "times";
     private static final String DAILY = PREFIX + "keep_daily";
     private static final String WEEKLY = PREFIX + "keep_weekly";
@@ -87,6 +91,13 @@ public record DumpPlan(String directory, Timetable times, int daily, int weekly,
     public boolean isDue(Optional<Instant> last, Instant now, ZoneId zone) {
         return last.isEmpty()
                 || times.lastUntil(now, zone).filter(last.get()::isBefore).isPresent();
+    }
+
+    /** @param watchedSince since when a dump has been due if none is known */
+    public boolean isOverdue(Optional<Instant> last, Instant watchedSince, Instant now, ZoneId zone) {
+        return last.isPresent()
+                ? isDue(last, now.minus(GRACE), zone)
+                : watchedSince.plus(GRACE).isBefore(now);
     }
 
     /** Those that may go. The last one stays, however old it is. */

@@ -74,4 +74,19 @@ class DumpPlanTest {
                 .anyMatch(mistake -> mistake.startsWith("dump.keep is no setting"))
                 .anyMatch(mistake -> mistake.startsWith("dump.times: 'daily'"));
     }
+
+    @Test
+    void a_dump_is_overdue_six_hours_after_its_time_also_if_none_is_known() {
+        DumpPlan nightly = new DumpPlan("/srv/dumps", Timetable.parse("0 2 * * *"), 7, 4, 12);
+        Instant due = Instant.parse("2026-12-23T02:00:00Z");
+        for (Optional<Instant> last : List.of(Optional.of(due.minusSeconds(86400)), Optional.<Instant>empty())) {
+            assertThat(nightly.isOverdue(last, due, Instant.parse("2026-12-23T07:59:00Z"), ZoneOffset.UTC))
+                    .isFalse();
+            assertThat(nightly.isOverdue(last, due, Instant.parse("2026-12-23T08:01:00Z"), ZoneOffset.UTC))
+                    .isTrue();
+        }
+        assertThat(nightly.isOverdue(
+                        Optional.of(due), Instant.EPOCH, Instant.parse("2026-12-24T07:00:00Z"), ZoneOffset.UTC))
+                .isFalse();
+    }
 }

@@ -114,6 +114,7 @@ public final class ServerBackups {
         Optional<String> dumps = DumpPlan.of(wanted.parameters()).map(DumpPlan::directory);
         if (dumps.isPresent() && !dumps.get().equals(before.get(DumpPlan.DIRECTORY))) {
             BackupTrial.unwritable(on, dumps.get(), deadline).ifPresent(found::add);
+            new Dumps(on, DumpPlan.of(wanted.parameters()).orElseThrow()).forgetDirectory();
         }
         return found;
     }
@@ -226,7 +227,7 @@ public final class ServerBackups {
 
     private boolean isArchiveModeOff(Deadline deadline) {
         try {
-            requireArchiver(deadline);
+            requireBackupPossible(deadline);
             return false;
         } catch (NotBegun off) {
             return true;
@@ -260,7 +261,7 @@ public final class ServerBackups {
             if (due.isEmpty()) {
                 return Optional.empty();
             }
-            requireArchiver(deadline);
+            requireBackupPossible(deadline);
             PgBackRest tool = new PgBackRest(on, plan);
             boolean isOfStandby = tool.backUp(
                     before.info().needsFullBackup() ? StoredBackup.FULL : due.get(), watcher::phase, deadline);
@@ -324,10 +325,18 @@ public final class ServerBackups {
         }
     }
 
-    private void requireArchiver(Deadline deadline) throws SQLException, NotBegun {
+    private void requireBackupPossible(Deadline deadline) throws SQLException, NotBegun {
         try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
             if (session.text("SHOW archive_mode").equals("off")) {
                 throw new NotBegun("archive_mode is on only after a restart");
+            }
+            // pgBackRest writes the name into its manifest as it is, reports success, and cannot read the manifest
+            // later.
+            String oid = session.text(
+                    "SELECT COALESCE(min(oid::text), '') FROM pg_database WHERE strpos(datname, chr(10)) > 0");
+            if (!oid.isEmpty()) {
+                throw new NotBegun("the name of the database with OID " + oid
+                        + " contains a line break, and pgBackRest could not restore the backup: rename the database");
             }
         }
     }
@@ -431,6 +440,21 @@ public final class ServerBackups {
     /** When the newest dump was begun; empty when there is none. */
     public Optional<Instant> lastDump(DumpPlan plan, Instant now) throws IOException {
         return new Dumps(on, plan).last(now);
+    }
+
+    /** See {@link Dumps#omissions}. */
+    public List<String> dumpOmissions(DumpPlan plan, Instant now) throws IOException {
+        return new Dumps(on, plan).omissions(now);
+    }
+
+    /** See {@link Dumps#isDirectoryRemembered}. */
+    public boolean remembersDumpDirectory(DumpPlan plan) throws IOException {
+        return new Dumps(on, plan).isDirectoryRemembered();
+    }
+
+    /** See {@link Dumps#rememberDirectory}. */
+    public void rememberDumpDirectory(DumpPlan plan) throws IOException {
+        new Dumps(on, plan).rememberDirectory();
     }
 
     /** On the primary. Returns what was made, for people. */

@@ -23,13 +23,15 @@ import java.util.stream.Stream;
 
 /** Writes the files that are missing in the directory of one dump. A file gets its name only when it is complete and flushed to disk. */
 final class DumpWriter {
+    /** This file has one line for each database that is missing from the dump. */
+    static final String OMISSIONS = "NOT_DUMPED.txt";
+
     private static final Duration CONNECT = Duration.ofSeconds(5);
     /** A table that is locked for longer must not delay the other databases. */
     private static final Duration LOCK_WAIT = Duration.ofSeconds(30);
 
     private static final String GLOBALS = "globals.sql";
     private static final String END_OF_GLOBALS = "-- PostgreSQL database cluster dump complete";
-    private static final String OMISSIONS = "NOT_DUMPED.txt";
     private static final String DUMP = ".dump";
     private static final String UNFINISHED = ".part";
     private static final int LONGEST_CAUSE = 400;

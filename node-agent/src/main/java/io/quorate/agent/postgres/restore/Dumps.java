@@ -70,6 +70,19 @@ public final class Dumps {
         return newest(COMPLETE, now).map(time -> time.toInstant(ZoneOffset.UTC));
     }
 
+    /** Describes the first few databases that the newest complete dump omits. */
+    public List<String> omissions(Instant now) throws IOException {
+        Optional<Path> file = newest(COMPLETE, now)
+                .map(time -> path(time, COMPLETE).resolve(DumpWriter.OMISSIONS))
+                .filter(Files::exists);
+        return file.isPresent()
+                ? RawText.readable(RawText.read(file.get()))
+                        .lines()
+                        .limit(MOST_FAILURES_REPORTED)
+                        .toList()
+                : List.of();
+    }
+
     private Optional<LocalDateTime> newest(String suffix, Instant now) throws IOException {
         return until(LocalDateTime.ofInstant(now.plus(CLOCKS), ZoneOffset.UTC), suffix).stream()
                 .max(LocalDateTime::compareTo);
@@ -132,21 +145,23 @@ public final class Dumps {
     /** Records on this node that the cluster's subdirectory exists, if it does. May block on a network file system. */
     public void rememberDirectory() throws IOException {
         if (Files.isDirectory(place)) {
-            boolean unused = on.writer().writeChanged(record(on), place + "\n");
+            boolean unused = on.writer().writeChanged(record(), place + "\n");
         }
     }
 
     /** Reads only the local state directory. */
     public boolean isDirectoryRemembered() throws IOException {
-        return Files.exists(record(on)) && RawText.read(record(on)).equals(RawText.of(place + "\n"));
+        return Files.exists(record()) && RawText.read(record()).equals(RawText.of(place + "\n"));
     }
 
-    /** Allows dumps to begin again in an empty directory after they were turned off. */
-    public static void forgetDirectory(ServerContext on) throws IOException {
-        on.writer().delete(record(on));
+    /** Allows dumps to begin again in an empty directory when they are turned on again. */
+    public void forgetDirectory() throws IOException {
+        if (isDirectoryRemembered()) {
+            on.writer().delete(record());
+        }
     }
 
-    private static Path record(ServerContext on) {
+    private Path record() {
         return on.files().state().resolve("dump_directory.txt");
     }
 

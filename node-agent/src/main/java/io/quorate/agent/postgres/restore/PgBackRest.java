@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -194,7 +196,7 @@ public final class PgBackRest {
 
     /** Creates the stanza for this node's database system. The caller decides whether that is allowed: see {@link StanzaRecord}. */
     public void createStanza(Deadline deadline) throws OperationFailed, InterruptedException {
-        require("stanza-create", run("stanza-create", server(), phase -> {}, deadline));
+        require("stanza-create", run("stanza-create", server(deadline), phase -> {}, deadline));
     }
 
     /**
@@ -213,7 +215,7 @@ public final class PgBackRest {
         if (!earlier.contains(last)) {
             throw new NotBegun(ofAnother(last));
         }
-        require("stanza-upgrade", run("stanza-upgrade", server(), phase -> {}, deadline));
+        require("stanza-upgrade", run("stanza-upgrade", server(deadline), phase -> {}, deadline));
     }
 
     String ofAnother(long system) {
@@ -231,7 +233,7 @@ public final class PgBackRest {
             throws IOException, OperationFailed, InterruptedException {
         Optional<RepositoryHost> host = host(deadline);
         // A repository host finds the primary among the nodes in its own configuration file.
-        List<String> more = new ArrayList<>(host.isPresent() ? List.of() : server());
+        List<String> more = new ArrayList<>(host.isPresent() ? List.of() : server(deadline));
         // The fence: a restored copy has none, and pgBackRest could not write its own files there.
         more.addAll(List.of("--type=" + type, "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal"));
         more.add("--annotation=" + BackupInfo.MAKER + "=" + on.settings().node());
@@ -346,8 +348,16 @@ public final class PgBackRest {
         require("restore", run("restore", all, phases, deadline));
     }
 
-    private List<String> server() {
+    private List<String> server(Deadline deadline) throws OperationFailed {
+        String database;
+        // The database postgres, which is pgBackRest's default, may have been dropped or may refuse connections.
+        try (ServerSession session = on.sessions().open(deadline.atMost(QUESTION))) {
+            database = session.text("SELECT current_database()");
+        } catch (SQLException e) {
+            throw new OperationFailed("could not connect to PostgreSQL", e);
+        }
         return List.of(
+                "--pg1-database=" + database,
                 "--pg1-path=" + on.files().data(),
                 "--pg1-socket-path=" + on.files().socketDirectory(),
                 "--pg1-port=" + on.settings().port(),

@@ -111,6 +111,7 @@ class ServerDumpsIT {
         assertThat(names(firstDump("")))
                 .contains("tenant.dump", "Tenant.dump", "template1.dump", "%E4".repeat(62) + "%0A.dump", "globals.sql")
                 .doesNotContain("template0.dump", "invalid.dump");
+        assertThat(dumps().dumpOmissions(yearly(), NOW)).hasSize(2);
         assertThat(firstDump("").resolve("NOT_DUMPED.txt"))
                 .content()
                 .contains("\"closed\": does not accept connections");

@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.DumpPlan;
-import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.Timetable;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.restore.DamagedData;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that no ordinary setting or state of a database breaks a backup, its verification or a dump. */
-class DatabaseStatesIT {
+class BackupDatabaseStatesIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
     private TestServers servers;
@@ -50,7 +52,7 @@ class DatabaseStatesIT {
                 .orElseThrow();
         Files.writeString(
                 node.settings().userConfig(),
-                "max_prepared_transactions = 2\narchive_mode = on\narchive_command = 'pgbackrest "
+                "max_locks_per_transaction = 10\nmax_logical_replication_workers = 0\nmax_prepared_transactions = 2\narchive_mode = on\narchive_command = 'pgbackrest "
                         + String.join(" ", plan.whereabouts())
                         + " --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\"'\n",
                 StandardOpenOption.CREATE,
@@ -68,15 +70,8 @@ class DatabaseStatesIT {
     }
 
     private void backUp() throws IOException, InterruptedException {
-        ServerBackups.Watcher watcher = new ServerBackups.Watcher() {
-            @Override
-            public void phase(String words) {}
-
-            @Override
-            public void seen(List<StoredBackup> all) {}
-        };
         String unused = backups().createStanza(plan, LIMIT);
-        assertThat(backups().keep(plan, Set.of(), Optional.of("full"), watcher, LIMIT))
+        assertThat(backups().keep(plan, Set.of(), Optional.of("full"), phase -> {}, LIMIT))
                 .isPresent();
     }
 
@@ -177,5 +172,43 @@ class DatabaseStatesIT {
         backUp();
 
         assertThatThrownBy(this::verify).hasCauseInstanceOf(DamagedData.class).hasMessageContaining("ascending");
+    }
+
+    @Test
+    @Tag("slow")
+    void neither_a_missing_database_postgres_nor_many_tables_prevent_a_verification() throws Exception {
+        String application = node.settings().applicationDatabase();
+        node.executeIn(
+                application,
+                "DO $$BEGIN FOR i IN 1..5000 LOOP EXECUTE 'CREATE TABLE t' || i || ' ()'; COMMIT; END LOOP; END$$");
+        node.executeIn(application, "DROP DATABASE postgres (FORCE)");
+
+        backUp();
+
+        assertThat(verify()).contains("read every table of 2 databases");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_verification_does_not_connect_to_the_publisher_of_a_subscription() throws Exception {
+        try (ServerSocket publisher = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            node.execute("CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port=" + publisher.getLocalPort()
+                    + "' PUBLICATION p WITH (connect = false)");
+            node.execute("ALTER SUBSCRIPTION s ENABLE");
+            backUp();
+
+            assertThat(verify()).contains("read every table");
+
+            publisher.setSoTimeout(1);
+            assertThatThrownBy(publisher::accept).isInstanceOf(SocketTimeoutException.class);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_backup_that_pgbackrest_could_not_restore_is_refused() {
+        node.execute("CREATE DATABASE \"line\nbreak\"");
+
+        assertThatThrownBy(this::backUp).hasMessageContaining("contains a line break");
     }
 }

@@ -1,0 +1,116 @@
+package io.quorate.agent.backup;
+
+import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.postgres.DumpPlan;
+import io.quorate.agent.postgres.local.ServerBackups;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Starts the dumps that are due and derives their alarms. One thread calls it, and never waits for the dump directory. */
+final class DumpSchedule implements AutoCloseable {
+    private static final Duration LONGEST_STALL = Duration.ofHours(2);
+    private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    private final ServerBackups server;
+    private final Chore dumps;
+    private volatile Optional<Instant> last = Optional.empty();
+    private volatile List<String> omissions = List.of();
+    /** When this node began to look for a dump. It stands in for the last dump while none is known, as when the file system hangs. */
+    private Optional<Instant> watchedSince = Optional.empty();
+
+    private long nextDirectoryCheckNanos = System.nanoTime();
+
+    DumpSchedule(ServerBackups server, Runnable whenEnded) {
+        this.server = server;
+        this.dumps = new Chore(
+                "dump",
+                new Chore.Patience(Duration.ofSeconds(10), Duration.ofHours(1), 1),
+                System::nanoTime,
+                whenEnded);
+    }
+
+    void check(boolean isPrimary, Optional<DumpPlan> plan, Instant now) throws IOException {
+        if (plan.isEmpty()) {
+            return;
+        }
+        if (isPrimary) {
+            watchedSince = watchedSince.or(() -> Optional.of(now));
+        }
+        if (isPrimary && plan.get().isDue(last, now, ZoneId.systemDefault())) {
+            boolean unused = dumps.offer(dumping(plan.get()));
+        } else if (System.nanoTime() - nextDirectoryCheckNanos >= 0 && !server.remembersDumpDirectory(plan.get())) {
+            // A standby must know the directory before its promotion in order to notice that it is not mounted.
+            nextDirectoryCheckNanos = System.nanoTime() + DIRECTORY_CHECK_INTERVAL.toNanos();
+            boolean unused = dumps.offer(phases -> {
+                server.rememberDumpDirectory(plan.get());
+                return Optional.empty();
+            });
+        }
+    }
+
+    private Chore.Work dumping(DumpPlan plan) {
+        return phases -> {
+            Instant now = Instant.now();
+            readDirectory(plan, now);
+            if (!plan.isDue(last, now, ZoneId.systemDefault())) {
+                return Optional.empty();
+            }
+            phases.accept("under way");
+            String made = server.dump(plan, now, LONGEST_STALL);
+            readDirectory(plan, now);
+            return Optional.of(made);
+        };
+    }
+
+    private void readDirectory(DumpPlan plan, Instant now) throws IOException {
+        last = server.lastDump(plan, now);
+        omissions = server.dumpOmissions(plan, now);
+    }
+
+    /** Discards what was learned under another role or other settings. */
+    void forget() {
+        last = Optional.empty();
+        omissions = List.of();
+        watchedSince = Optional.empty();
+        dumps.forget();
+    }
+
+    Map<BackupAlarm, String> alarms(Optional<DumpPlan> plan, Instant now) {
+        Map<BackupAlarm, String> all = new EnumMap<>(BackupAlarm.class);
+        dumps.alarm().ifPresent(why -> all.put(BackupAlarm.DUMP_FAILED, why));
+        Optional<Instant> newest = last;
+        if (plan.isPresent()
+                && watchedSince.isPresent()
+                && plan.get().isOverdue(newest, watchedSince.get(), now, ZoneId.systemDefault())) {
+            all.put(
+                    BackupAlarm.DUMP_OVERDUE,
+                    newest.map(time -> "it began at " + time).orElse("none was found"));
+        }
+        return all;
+    }
+
+    /** Names the databases that the newest complete dump omits. */
+    List<String> notes() {
+        return omissions.stream().map(line -> "the newest dump omits " + line).toList();
+    }
+
+    /** Returns when the newest complete dump began. */
+    Optional<Instant> last() {
+        return last;
+    }
+
+    Optional<String> progress() {
+        return dumps.progress();
+    }
+
+    @Override
+    public void close() {
+        dumps.close();
+    }
+}
