@@ -83,8 +83,17 @@ groups:
           summary: "The WAL archive of {{ $labels.cluster }} takes nothing from {{ $labels.node }}"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratearchivestuck
 
+      - alert: QuorateBackupUnusable
+        expr: label_replace({__name__=~"quorate_alarm_(backup_damaged|backup_missing|archive_gap|repository_unavailable|repository_outdated)"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Backups of {{ $labels.cluster }} may not be restorable: {{ $labels.alarm }} on {{ $labels.node }}"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratebackupunusable
+
       - alert: QuorateBackupTrouble
-        expr: label_replace({__name__=~"quorate_alarm_.+", __name__!="quorate_alarm_archive_stuck"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
+        expr: label_replace({__name__=~"quorate_alarm_.+", __name__!~"quorate_alarm_(archive_stuck|backup_damaged|backup_missing|archive_gap|repository_unavailable|repository_outdated)"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
         labels:
           severity: warning
         annotations:

@@ -33,7 +33,10 @@ class ServiceUnitTest {
     @Test
     void a_shutdown_stops_the_whole_node_while_the_network_is_there() throws IOException {
         assertThat(unit())
-                .contains("After=network-online.target", "ExecStop=+/bin/sh /usr/lib/quorate/libexec/stop-unit")
+                .contains(
+                        "After=network-online.target",
+                        "After=remote-fs.target",
+                        "ExecStop=+/bin/sh /usr/lib/quorate/libexec/stop-unit")
                 .anyMatch(line -> line.startsWith("ExecStopPost=+/bin/sh /usr/lib/quorate/libexec/stop-unit "));
     }
 

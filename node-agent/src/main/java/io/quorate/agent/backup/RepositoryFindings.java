@@ -49,6 +49,12 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<String> notes) {
                     .or(() -> areBackupsFailing ? Optional.of("the first full backup fails") : Optional.empty())
                     .ifPresent(why -> alarms.put(BackupAlarm.BACKUP_MISSING, why));
         }
+        health.externalHost()
+                .filter(host -> health.neededBackup().isPresent())
+                .ifPresent(host -> alarms.put(
+                        BackupAlarm.BACKUP_OVERDUE,
+                        "the newest one does not lead to the current data, and only repository host " + host
+                                + " can make another"));
         // A new backup often follows a gap within seconds. The alarm stays until a verification, so that an operator
         // sees it.
         Predicate<Detected<ArchiveGap>> isOpen = gap -> gap.fault().until().isEmpty();

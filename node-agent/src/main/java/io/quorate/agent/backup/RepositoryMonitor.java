@@ -81,7 +81,8 @@ final class RepositoryMonitor implements AutoCloseable {
             return;
         }
         String stanzaId = wanted.get().stanzaId();
-        for (SeenStatus peer : duties.reportingPeers().values()) {
+        // The last report of a node that is down also proves that the stanza has existed.
+        for (SeenStatus peer : duties.statuses().values()) {
             RepositoryReport report = peer.status().remarks().backups().repository();
             if (report.stanzaId().equals(Optional.of(stanzaId))) {
                 server.noteStanza(wanted.get(), report.newestBackup());

@@ -140,7 +140,13 @@ public final class RepositoryInspection {
         Optional<String> needed = Optional.empty();
         Optional<String> damage = Optional.empty();
         if (newest.isPresent()) {
-            needed = neededBackup(info, newest.get(), archive.affectsNewestBackup() || isOutdated, coverage, now);
+            // One backup answers a loss, even if its label sorts before the lost one, as it can in another time zone.
+            Instant newestStart = newest.get().start();
+            boolean isLossOpen = isOutdated
+                    && stanza.lostBackup()
+                            .filter(lost -> newestStart.isBefore(lost.at()))
+                            .isPresent();
+            needed = neededBackup(info, newest.get(), archive.affectsNewestBackup() || isLossOpen, coverage, now);
             damage = newest.get().isDamaged() ? Optional.of(describe(tool, info, newest.get(), deadline)) : damage;
         }
         return new RepositoryHealth(
@@ -167,11 +173,9 @@ public final class RepositoryInspection {
                     && incomplete.contains(full.get(full.size() - 2).label());
             return isRepeated ? Optional.empty() : Optional.of(StoredBackup.FULL);
         }
-        boolean isRepeated = info.labelsWith(Damage.MISSING_WAL).stream()
-                        .filter(label -> !label.equals(newest.label()))
-                        .findAny()
-                        .isPresent()
-                && info.labelsWith(Damage.MISSING_WAL).contains(newest.label())
+        List<String> withoutWal = info.labelsWith(Damage.MISSING_WAL);
+        boolean isRepeated = withoutWal.size() > 1
+                && withoutWal.contains(newest.label())
                 && newest.end().plus(RETRY_AFTER_LOST_WAL).isAfter(now);
         return (isInterrupted && !isRepeated) || !coverage.leadsToPresent(newest)
                 ? Optional.of(BackupPlan.INCREMENTAL)
