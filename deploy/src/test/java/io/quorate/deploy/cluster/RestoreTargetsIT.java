@@ -36,7 +36,8 @@ class RestoreTargetsIT {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
-            String first = backups.labels().get(0);
+            List<String> made = backups.labels();
+            String first = made.get(made.size() - 1);
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             String xid = backups.sql("INSERT INTO t VALUES (2) RETURNING pg_current_xact_id()");
             backups.sql("INSERT INTO t VALUES (3)");
@@ -67,10 +68,7 @@ class RestoreTargetsIT {
             assertThat(result.at("/loss/transactions").asInt()).isGreaterThanOrEqualTo(lost);
             assertThat(Instant.parse(result.at("/loss/until").asText())).isAfter(acknowledged);
 
-            cluster.awaitThat(
-                    "the restored data have a backup",
-                    LONG,
-                    () -> backups.labels().size() > 1);
+            cluster.awaitThat("the restored data have a backup", LONG, () -> !made.containsAll(backups.labels()));
             String repeated = backups.sql("SELECT pg_create_restore_point('it''s time')");
             assertThat(restore(cluster, "--to=name:it's time").stderr())
                     .contains("ambiguous", "--to lsn:" + lsn, "--to lsn:" + repeated);
@@ -84,15 +82,13 @@ class RestoreTargetsIT {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
-            String first = backups.labels().get(0);
+            List<String> made = backups.labels();
+            String first = made.get(made.size() - 1);
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             String before = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (2)");
             restored(cluster, "--to=" + before);
-            cluster.awaitThat(
-                    "the restored data have a backup",
-                    LONG,
-                    () -> backups.labels().size() > 1);
+            cluster.awaitThat("the restored data have a backup", LONG, () -> !made.containsAll(backups.labels()));
             backups.sql("INSERT INTO t VALUES (3)");
             String ofRestoredData = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (4)");
@@ -103,7 +99,7 @@ class RestoreTargetsIT {
 
             assertThat(restore(cluster, "--to=" + ofRestoredData, "--backup=" + first)
                             .stderr())
-                    .contains("another restore or an upgrade had replaced these data");
+                    .contains("the data of that period have no backup");
             restored(cluster, "--to=" + afterUndo);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 5");
             restored(cluster, "--to=" + ofRestoredData);

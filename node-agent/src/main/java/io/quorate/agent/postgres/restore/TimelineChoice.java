@@ -43,8 +43,7 @@ final class TimelineChoice {
         List<Lineage> branches = branches();
         Lineage newest = branches.get(branches.size() - 1);
         for (Lineage other : branches.subList(0, branches.size() - 1)) {
-            Optional<Instant> branched = wal.first(newest, newest.commonEnd(other), Lineage.END, WalRecord::hasTime)
-                    .map(WalRecord::time);
+            Optional<Instant> branched = replacedAt(other, newest);
             Optional<Instant> written = lastCommit(other, other.timeline());
             // The time of a checkpoint is truncated to seconds.
             if (branched.isEmpty()
@@ -64,6 +63,20 @@ final class TimelineChoice {
             }
         }
         return newest;
+    }
+
+    /** Returns the time of the last restore that only the newer lineage has, or else the time at which it branched off. */
+    private Optional<Instant> replacedAt(Lineage older, Lineage newer)
+            throws IOException, OperationFailed, InterruptedException {
+        List<Timeline> own = new ArrayList<>(newer.timelines());
+        own.removeAll(older.timelines());
+        Optional<WalRecord> start = Optional.empty();
+        for (int i = own.size() - 1;
+                i >= 0 && start.filter(WalRecord::endsRestore).isEmpty();
+                i--) {
+            start = wal.firstOn(newer, own.get(i));
+        }
+        return start.map(WalRecord::time);
     }
 
     /** Returns a lineage that leads through the timeline that was in use at this time. */

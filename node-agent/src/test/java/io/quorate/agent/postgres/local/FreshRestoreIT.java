@@ -231,7 +231,7 @@ class FreshRestoreIT {
     void the_timeline_and_the_backup_are_those_of_the_target_and_an_ambiguous_target_is_refused() throws Exception {
         backUp("full");
         String first = insert(1);
-        insert(2);
+        String second = insert(2);
         String abandoned = backUp("incr");
         String afterLastCommit = insert(3);
         archive();
@@ -247,6 +247,11 @@ class FreshRestoreIT {
         assertThat(refusal(on(3, afterLastCommit))).contains("a restore started timeline 3");
         assertThat(refusal(from(abandoned, onNewTimeline))).contains("does not descend from backup " + abandoned);
         assertThat(refusal(on(9, "latest"))).contains("no WAL of timeline 9");
+
+        assertRestores(to(second), "1 2");
+        goOnWith(21, 22);
+        assertThat(assertRestores(to("latest"), "1 2 21 22"))
+                .contains("--timeline 2 restores", "--timeline 3 restores");
 
         insert(4);
         archive();
