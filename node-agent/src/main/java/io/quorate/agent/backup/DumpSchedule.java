@@ -1,6 +1,7 @@
 package io.quorate.agent.backup;
 
 import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.postgres.DumpPlan;
 import io.quorate.agent.postgres.local.ServerBackups;
 import java.io.IOException;
@@ -97,7 +98,7 @@ final class DumpSchedule implements AutoCloseable {
 
     /** Names the databases that the newest complete dump omits. */
     List<String> notes() {
-        return omissions.stream().map(line -> "the newest dump omits " + line).toList();
+        return omissions.stream().map(line -> Remarks.NOT_DUMPED + line).toList();
     }
 
     /** Returns when the newest complete dump began. */

@@ -31,6 +31,9 @@ public record Remarks(
     /** Begins the note of a node that is not protected from load. */
     public static final String UNPROTECTED = "the agent is not protected from PostgreSQL's CPU load";
 
+    /** Begins the note about a database that is left out of dumps because it does not accept connections. */
+    public static final String NOT_DUMPED = "the newest dump omits ";
+
     public Remarks {
         problems = List.copyOf(problems);
         notes = List.copyOf(notes);

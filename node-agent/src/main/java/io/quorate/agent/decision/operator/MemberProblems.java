@@ -236,7 +236,9 @@ final class MemberProblems {
     }
 
     private static boolean isHarmless(String note) {
-        return note.contains(Remarks.IN_PROGRESS) || note.startsWith(Remarks.UNPROTECTED);
+        return note.contains(Remarks.IN_PROGRESS)
+                || note.startsWith(Remarks.UNPROTECTED)
+                || note.startsWith(Remarks.NOT_DUMPED);
     }
 
     private static Stream<Finding> when(boolean isSo, Member member, String what, String remedy) {

@@ -134,7 +134,16 @@ final class DumpWriter {
                 "--encoding=" + database.encoding(),
                 "--lock-wait-timeout=" + lockWait,
                 "--dbname=" + database.uri());
-        return finish(run("pg_dump", arguments), name);
+        Optional<String> failure = run("pg_dump", arguments);
+        return finish(failure.isPresent() ? failure : readBack(), name);
+    }
+
+    /** pg_dump exits with 0 if only its last write fails, which for a small database is the only one. */
+    private Optional<String> readBack() throws OperationFailed, InterruptedException {
+        ProgramRun run = on.programs()
+                .run("pg_restore", List.of("--file=/dev/null", unfinished().toString()), restartedDeadline());
+        return failure("pg_restore", run)
+                .map(cause -> "the file cannot be read back; check the free space in " + directory + ": " + cause);
     }
 
     private Optional<String> run(String program, List<String> arguments) throws OperationFailed, InterruptedException {
@@ -146,7 +155,10 @@ final class DumpWriter {
                 "--no-sync",
                 "--file=" + unfinished()));
         all.addAll(arguments);
-        ProgramRun run = on.programs().run(program, all, restartedDeadline());
+        return failure(program, on.programs().run(program, all, restartedDeadline()));
+    }
+
+    private static Optional<String> failure(String program, ProgramRun run) {
         String cause = program + " " + run.summary().replaceAll("\\s+", " ");
         return run.isSuccess()
                 ? Optional.empty()

@@ -111,6 +111,18 @@ final class ProblemOrderTest {
     }
 
     @Test
+    void a_database_that_dumps_omit_harms_no_node() {
+        String note = Remarks.NOT_DUMPED + "database \"closed\"";
+        StatusBuilder primary =
+                StatusBuilder.primary("node-a").remarks(new Remarks(Optional.empty(), List.of(), List.of(note), false));
+
+        assertThat(find(healthy().async().says(primary)))
+                .filteredOn(finding -> finding.what().equals(note))
+                .extracting(Finding::harm)
+                .containsExactly(Harm.NOTE);
+    }
+
+    @Test
     void what_was_discarded_may_have_been_acknowledged_where_writes_wait_for_no_standby() {
         StatusBuilder tidy = StatusBuilder.standby("node-b", "node-a")
                 .remarks(new Remarks(Optional.empty(), List.of(), List.of("1 transaction was discarded"), false));

@@ -2,10 +2,12 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.postgres.DumpPlan;
 import io.quorate.agent.postgres.Timetable;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.process.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +15,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -159,6 +162,24 @@ class ServerDumpsIT {
         assertThat(names(firstDump(""))).contains("postgres.dump").doesNotContain("NOT_DUMPED.txt");
         assertThat(Files.getLastModifiedTime(firstDump("").resolve("renamed.dump")))
                 .isEqualTo(written);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_full_disk_is_a_failure_although_pg_dump_reports_success() throws Exception {
+        assumeTrue(
+                succeeds("mount", "-t", "tmpfs", "-o", "size=8k", "tmpfs", place.toString()),
+                "needs the right to mount");
+        try {
+            assertThatThrownBy(() -> dumps().dump(yearly(), NOW, LIMIT)).hasMessageContaining("check the free space");
+            assertThat(dumps().lastDump(yearly(), NOW)).isEmpty();
+        } finally {
+            assertThat(succeeds("umount", place.toString())).isTrue();
+        }
+    }
+
+    private static boolean succeeds(String... command) throws IOException, InterruptedException {
+        return new Programs().run(List.of(command), Map.of(), LIMIT).isSuccess();
     }
 
     private DumpPlan yearly() {
