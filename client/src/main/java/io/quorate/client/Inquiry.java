@@ -51,7 +51,8 @@ final class Inquiry<Q, P> implements AutoCloseable {
 
     private static <P> Reply<P> replyOf(Endpoint endpoint, List<P> answers, CallEnd end, long askedAt) {
         boolean isWhole = end.verdict() == CallEnd.Verdict.ANSWERED;
-        Optional<P> message = isWhole ? answers.stream().findFirst() : Optional.empty();
+        // A stream reports its result in the last message.
+        Optional<P> message = isWhole ? answers.stream().reduce((earlier, later) -> later) : Optional.empty();
         return new Reply<>(endpoint, message, end, askedAt, System.nanoTime());
     }
 

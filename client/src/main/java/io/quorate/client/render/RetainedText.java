@@ -1,21 +1,25 @@
 package io.quorate.client.render;
 
 import io.quorate.proto.v1.RetainedData;
-import java.time.Instant;
+import java.util.List;
+import java.util.function.LongFunction;
 
 /** Describes the return to a retained data directory. */
 public final class RetainedText {
     private final String node;
     private final RetainedData data;
+    private final String stoppedAt;
 
-    public RetainedText(String node, RetainedData data) {
+    /** @param time formats milliseconds since the epoch */
+    public RetainedText(String node, RetainedData data, LongFunction<String> time) {
+        this.stoppedAt = time.apply(data.getStoppedAtMs());
         this.node = node;
         this.data = data;
     }
 
     /** Returns two lines: what the cluster returns to, and what is lost. */
     public String consequences() {
-        return "The cluster returns to its state of " + stoppedAt() + " (PostgreSQL " + data.getVersion()
+        return "The cluster returns to its state of " + stoppedAt + " (PostgreSQL " + data.getVersion()
                 + "), which is retained in " + data.getPath() + " on " + node + ".\n"
                 + "Clients lose every change that was committed since then. The present data are retained on " + node
                 + ", and the standbys are cloned again.\n";
@@ -24,25 +28,22 @@ public final class RetainedText {
     /** Returns the report of a completed {@code restore --undo}, ended by a line feed. */
     public String undone(long elapsedMs) {
         return RestartText.progress(elapsedMs, "undone", node + " accepts writes") + "\nThe cluster has its state of "
-                + stoppedAt() + " again. The restored data are retained on " + node
+                + stoppedAt + " again. The restored data are retained on " + node
                 + " ('clusterctl status' names the directory).\n"
                 + "The standbys are being cloned ('clusterctl wait --for healthy' waits for them).\n";
     }
 
     /** Returns the JSON object of {@code restore --undo}. */
-    public String undoJson(boolean isDryRun, long elapsedMs) {
+    public String undoJson(boolean isDryRun, List<String> warnings, long elapsedMs) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("command", "restore");
             fields.field("result", isDryRun ? "possible" : "undone");
             fields.field("undo", true);
             fields.field("node", node);
             fields.field("directory", data.getPath());
-            fields.field("returns_to", stoppedAt().toString());
+            fields.field("returns_to", stoppedAt);
+            fields.texts("warnings", warnings);
             fields.field("elapsed_ms", elapsedMs);
         }));
-    }
-
-    private Instant stoppedAt() {
-        return Instant.ofEpochMilli(data.getStoppedAtMs());
     }
 }

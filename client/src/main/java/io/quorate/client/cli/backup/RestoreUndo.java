@@ -15,7 +15,9 @@ import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Set;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -52,11 +54,12 @@ final class RestoreUndo {
         try (ClusterClient client = invocation.connect()) {
             return invocation.report(
                     client.status(invocation.atLeast(STATUS)),
-                    status -> invocation.report(check(client, status), data -> confirm(client, status, data, mustAsk)));
+                    status -> invocation.report(
+                            check(client, status), checked -> confirm(client, status, checked, mustAsk)));
         }
     }
 
-    private Outcome<RetainedData> check(ClusterClient client, ClusterStatus status) {
+    private Outcome<UpgradeProgress> check(ClusterClient client, ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
             return new Outcome.Refused<>("the restore cannot be undone: there is no primary");
         }
@@ -69,22 +72,25 @@ final class RestoreUndo {
                             + "). Install the current version of Quorate on that node");
         }
         return answer.then(last -> last.hasReturnsTo()
-                ? new Outcome.Done<>(last.getReturnsTo())
+                ? new Outcome.Done<>(last)
                 : new Outcome.Refused<>("the agent of " + status.getPrimary() + " did not report any retained data"));
     }
 
-    private ExitCode confirm(ClusterClient client, ClusterStatus status, RetainedData data, boolean mustAsk) {
-        RetainedText text = new RetainedText(status.getPrimary(), data);
+    private ExitCode confirm(ClusterClient client, ClusterStatus status, UpgradeProgress checked, boolean mustAsk) {
+        RetainedData data = checked.getReturnsTo();
+        RetainedText text = new RetainedText(
+                status.getPrimary(), data, ms -> Instant.ofEpochMilli(ms).toString());
+        String consequences = text.consequences() + warnings(checked);
         if (steps.isDryRun()) {
             invocation.result(
-                    () -> text.undoJson(true, 0),
-                    () -> "the restore can be undone (nothing was changed)\n" + text.consequences());
+                    () -> text.undoJson(true, checked.getWarningsList(), 0),
+                    () -> "the restore can be undone (nothing was changed)\n" + consequences);
             return ExitCode.OK;
         }
         if (!mustAsk) {
-            text.consequences().lines().forEach(invocation::progress);
+            consequences.lines().forEach(invocation::progress);
         } else if (!Confirmation.isGiven(
-                invocation, text.consequences() + "Undo the restore of cluster " + status.getCluster() + "?")) {
+                invocation, consequences + "Undo the restore of cluster " + status.getCluster() + "?")) {
             return ExitCode.REFUSED;
         }
         // Another restore may finish while the question is open.
@@ -99,9 +105,17 @@ final class RestoreUndo {
                         timeout -> client.upgrade(status, request, progress -> print(progress, since), timeout));
         return invocation.report(outcome, last -> {
             long elapsed = since.elapsed().toMillis();
-            invocation.result(() -> text.undoJson(false, elapsed), () -> text.undone(elapsed));
+            invocation.result(
+                    () -> text.undoJson(false, last.getWarningsList(), elapsed),
+                    () -> text.undone(elapsed) + warnings(last));
             return ExitCode.OK;
         });
+    }
+
+    private static String warnings(UpgradeProgress last) {
+        return last.getWarningsList().stream()
+                .map(text -> "warning: " + text + "\n")
+                .collect(Collectors.joining());
     }
 
     private static UpgradeServerRequest.Builder request() {

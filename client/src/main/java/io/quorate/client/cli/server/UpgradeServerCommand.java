@@ -11,13 +11,15 @@ import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.RestartText;
 import io.quorate.client.render.UpgradeText;
 import io.quorate.client.view.RollPlan;
+import io.quorate.client.view.UpgradeReport;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Instant;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -59,7 +61,8 @@ public final class UpgradeServerCommand implements Callable<Integer> {
 
     @Option(
             names = "--back",
-            description = "Return to the data of before the last upgrade. What was written since is lost.")
+            description =
+                    "Return to the data that the last upgrade, restore or return replaced. What was written since is lost.")
     private boolean isBack;
 
     @Mixin
@@ -85,72 +88,89 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     }
 
     private ExitCode upgrade(ClusterClient client, ClusterStatus status, boolean mustAsk) {
-        UpgradeText text = new UpgradeText(release, isBack);
         Timeouts since = Timeouts.of(Duration.ZERO);
-        List<String> obstacles = obstacles(client, status);
-        if (!obstacles.isEmpty() || isCheck || steps.isDryRun()) {
-            invocation.result(
-                    () -> text.json(true, obstacles, since.elapsed().toMillis()), () -> text.checked(obstacles));
-            return obstacles.isEmpty() ? ExitCode.OK : ExitCode.REFUSED;
+        Outcome<SortedMap<String, Outcome<UpgradeProgress>>> checked = check(client, status);
+        if (!(checked instanceof Outcome.Done<SortedMap<String, Outcome<UpgradeProgress>>> answers)) {
+            return printCheck(status, UpgradeReport.refused(checked.obstacle().orElseThrow()), since);
         }
-        if (mustAsk
-                && !Confirmation.isGiven(
-                        invocation, text.question(status.getCluster(), status.getPrimary(), isLinked))) {
+        UpgradeReport report = UpgradeReport.of(answers.value());
+        if (!report.obstacles().isEmpty() || isCheck || steps.isDryRun()) {
+            return printCheck(status, report, since);
+        }
+        UpgradeText text = text(status, report);
+        text.remarks().lines().forEach(invocation::progress);
+        if (mustAsk && !Confirmation.isGiven(invocation, text.question(status.getCluster(), isLinked))) {
             return ExitCode.REFUSED;
         }
+        UpgradeServerRequest request = request(false)
+                .setExpectedSystem(report.returnsTo()
+                        .map(RetainedData::getSystemIdentifier)
+                        .orElse(0L))
+                .build();
         Timeouts patience = Timeouts.of(invocation.timeout(UPGRADE));
         Outcome<UpgradeProgress> outcome = invocation
                 .progressWait(UPGRADE)
                 .call(
                         client,
                         status.getPrimary(),
-                        timeout ->
-                                client.upgrade(status, request(false), progress -> tell(progress, patience), timeout));
+                        timeout -> client.upgrade(status, request, progress -> tell(progress, patience), timeout));
         return invocation.report(outcome, last -> {
+            // The primary has checked again just before it stopped, so its latest warnings are the ones that apply.
+            SortedMap<String, Outcome<UpgradeProgress>> latest = new TreeMap<>(answers.value());
+            latest.put(status.getPrimary(), outcome);
+            UpgradeText result = text(status, UpgradeReport.of(latest));
             long elapsed = patience.elapsed().toMillis();
-            invocation.result(
-                    () -> text.json(false, List.of(), elapsed), () -> text.done(status.getPrimary(), elapsed));
+            invocation.result(() -> result.json(false, elapsed), () -> result.done(elapsed));
             return ExitCode.OK;
         });
     }
 
-    /** Of all nodes, each with the name of its own. */
-    private List<String> obstacles(ClusterClient client, ClusterStatus status) {
+    private ExitCode printCheck(ClusterStatus status, UpgradeReport report, Timeouts since) {
+        UpgradeText text = text(status, report);
+        invocation.result(() -> text.json(true, since.elapsed().toMillis()), text::checked);
+        return report.obstacles().isEmpty() ? ExitCode.OK : ExitCode.REFUSED;
+    }
+
+    private UpgradeText text(ClusterStatus status, UpgradeReport report) {
+        return new UpgradeText(
+                release,
+                isBack,
+                status.getPrimary(),
+                report,
+                ms -> Instant.ofEpochMilli(ms).toString());
+    }
+
+    /** Returns the answer of each node with a PostgreSQL, by name. */
+    private Outcome<SortedMap<String, Outcome<UpgradeProgress>>> check(ClusterClient client, ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
-            return List.of("there is no primary");
+            return new Outcome.Refused<>("there is no primary");
         }
-        List<String> found = new ArrayList<>();
-        var answers = invocation
+        return invocation
                 .progressWaitAtLeast(CHECK)
                 .call(
                         client,
                         status.getPrimary(),
                         timeout -> new Outcome.Done<>(client.checkUpgrade(
-                                status, new TreeSet<>(RollPlan.dataNodes(status)), request(true), timeout)));
-        if (!(answers instanceof Outcome.Done<SortedMap<String, Outcome<UpgradeProgress>>> done)) {
-            return answers.obstacle().stream().toList();
-        }
-        done.value()
-                .forEach((node, answer) -> answer.obstacle()
-                        .ifPresent(
-                                reason -> found.add(reason.startsWith(node + ": ") ? reason : node + ": " + reason)));
-        return found;
+                                status,
+                                new TreeSet<>(RollPlan.dataNodes(status)),
+                                request(true).build(),
+                                timeout)));
     }
 
-    private UpgradeServerRequest request(boolean isDryRun) {
+    private UpgradeServerRequest.Builder request(boolean isDryRun) {
         return UpgradeServerRequest.newBuilder()
                 .setDryRun(isDryRun)
                 .setRelease(release)
                 .setLink(isLinked)
                 .setBack(isBack)
-                .setRequestedBy(Requester.name())
-                .build();
+                .setShowsWarnings(true)
+                .setRequestedBy(Requester.name());
     }
 
     private void tell(UpgradeProgress progress, Timeouts since) {
         if (!progress.getFinished()) {
-            invocation.progress(
-                    RestartText.progress(since.elapsed().toMillis(), "upgrade-server", progress.getPhase()));
+            invocation.progress(RestartText.progress(
+                    since.elapsed().toMillis(), isBack ? "back" : "upgrade-server", progress.getPhase()));
         }
     }
 }

@@ -10,6 +10,7 @@ import io.quorate.client.Statuses;
 import io.quorate.client.cli.Typed;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.util.List;
@@ -18,8 +19,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class UpgradeServerCommandTest {
-    private static final UpgradeProgress DONE =
-            UpgradeProgress.newBuilder().setFinished(true).build();
+    private static final UpgradeProgress DONE = UpgradeProgress.newBuilder()
+            .setFinished(true)
+            .setWarningsChecked(true)
+            .build();
 
     private final FakeAgent primary = new FakeAgent();
     private final FakeAgent standby = new FakeAgent();
@@ -62,7 +65,7 @@ class UpgradeServerCommandTest {
         assertThat(result.err()).contains("pg_upgrade works");
         assertThat(result.out())
                 .startsWith("the upgrade to PostgreSQL 18 done after ")
-                .contains("n1 takes writes", "vacuumdb", "upgrade-server --back");
+                .contains("n1 takes writes", "upgrade-server --back");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         assertThat(standby.service().commands())
                 .singleElement()
@@ -97,6 +100,62 @@ class UpgradeServerCommandTest {
         assertThat(primary.service().commands())
                 .allSatisfy(asked ->
                         assertThat(((UpgradeServerRequest) asked).getDryRun()).isTrue());
+    }
+
+    @Test
+    void warnings_appear_in_the_check_before_the_upgrade_and_in_the_result() {
+        UpgradeProgress phase =
+                UpgradeProgress.newBuilder().setPhase("checking").build();
+        primary.service()
+                .upgrade(with(List.of(
+                        phase,
+                        DONE.toBuilder()
+                                .addWarnings("REINDEX")
+                                .addWarnings("resume s")
+                                .build())));
+        standby.service()
+                .upgrade(with(
+                        List.of(phase, DONE.toBuilder().addWarnings("REINDEX").build())));
+        String warnings = "Warnings:\n- n1, n2: REINDEX\n- n1: resume s\n";
+
+        assertThat(run("upgrade-server", "--to", "18", "--check").out()).endsWith(warnings);
+        assertThat(run("upgrade-server", "--to", "18", "--check", "-o", "json").out())
+                .contains("\"n1: resume s\"");
+        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+        assertThat(result.err()).contains(warnings);
+        assertThat(result.out()).contains(warnings);
+    }
+
+    @Test
+    void an_earlier_agent_is_named_as_not_checked() {
+        primary.service()
+                .upgrade(with(UpgradeProgress.newBuilder().setFinished(true).build()));
+
+        assertThat(run("upgrade-server", "--to", "18", "--check").out())
+                .contains("was not fully checked", "- n1: not checked")
+                .doesNotContain("is possible", "n2");
+        assertThat(run("upgrade-server", "--to", "18", "--yes").out()).contains("n1: not checked", "vacuumdb");
+    }
+
+    @Test
+    void a_node_that_cannot_be_asked_is_an_obstacle() {
+        standby.service().upgrade(failing(Status.UNAVAILABLE));
+
+        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+
+        assertThat(result.out()).contains("is not possible yet", "- n2: ");
+        assertThat(primary.service().commands()).hasSize(1);
+    }
+
+    @Test
+    void back_says_when_it_would_undo_a_restore() {
+        RetainedData.Builder data =
+                RetainedData.newBuilder().setPath("/srv/kept").setVersion(15).setPresentVersion(15);
+        primary.service().upgrade(with(DONE.toBuilder().setReturnsTo(data).build()));
+
+        assertThat(run("upgrade-server", "--back", "--check").out())
+                .contains("the last restore or undo replaced", "/srv/kept")
+                .doesNotContain("upgrade");
     }
 
     @Test
