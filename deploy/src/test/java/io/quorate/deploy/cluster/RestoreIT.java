@@ -134,10 +134,10 @@ class RestoreIT {
     /** By the directory that is there at that step: the backup is copied, the data leave their place, WAL is replayed. */
     @ParameterizedTest
     @CsvSource({
-        "data.upgrading/base, agent",
-        "data.before-upgrade, agent",
-        "data.upgrading/postmaster.pid, agent",
-        "data.upgrading/postmaster.pid, host"
+        "data.quorate-incoming/base, agent",
+        "data.quorate-outgoing, agent",
+        "data.quorate-incoming/postmaster.pid, agent",
+        "data.quorate-incoming/postmaster.pid, host"
     })
     void an_agent_that_is_killed_in_a_restore_leaves_one_whole_state(String sign, String part) throws IOException {
         LocalCluster cluster = LocalCluster.up(1, Map.of());

@@ -110,7 +110,8 @@ public record AgentConfig(
                 server.divergentWalQuota(),
                 new ReservedSpace(directories.raft(), raft.minFreeSpaceBytes()),
                 certificate(),
-                server.timeouts());
+                server.timeouts(),
+                hooks.onRoleChange());
     }
 
     /** This node's own, as soon as it is made; empty without TLS. */

@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param certificate file with this node's key and certificate, by which clients are offered TLS unless its users have one of their own; empty
  *     for an agent without TLS
  * @param timeouts how long the server may be late
+ * @param roleHook the program that the agent calls when the role of the node changes; the check before an upgrade reads it
  */
 public record ServerConfig(
         String cluster,
@@ -39,7 +40,8 @@ public record ServerConfig(
         long divergentWalQuota,
         ReservedSpace reserved,
         Optional<Path> certificate,
-        ResponseTimeouts timeouts) {
+        ResponseTimeouts timeouts,
+        Optional<Path> roleHook) {
 
     /** Creates the configuration of an agent without TLS and with the default timeouts. */
     public ServerConfig(
@@ -75,7 +77,8 @@ public record ServerConfig(
                 divergentWalQuota,
                 reserved,
                 Optional.empty(),
-                ResponseTimeouts.DEFAULT);
+                ResponseTimeouts.DEFAULT,
+                Optional.empty());
     }
 
     /** Where the agent reaches its own server by TCP, as the other nodes do. */

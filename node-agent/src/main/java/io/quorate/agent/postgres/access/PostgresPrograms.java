@@ -121,7 +121,7 @@ public final class PostgresPrograms {
     private int oldestServerVersion(String tool) {
         return release.filter(number -> !tool.equals("pg_upgrade"))
                 .or(() -> DataDirectoryLook.majorVersion(files.data()))
-                .or(() -> DataDirectoryLook.majorVersion(files.beforeUpgrade()))
+                .or(() -> Staging.displaced(files).flatMap(DataDirectoryLook::majorVersion))
                 .orElse(0);
     }
 

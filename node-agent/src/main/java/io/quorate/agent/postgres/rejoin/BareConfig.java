@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 final class BareConfig {
     private static final String NAMES = "SELECT name, setting FROM pg_settings WHERE name IN"
-            + " ('archive_mode', 'shared_preload_libraries', 'max_connections', 'max_locks_per_transaction', 'max_prepared_transactions', 'max_worker_processes', 'max_replication_slots', 'track_commit_timestamp')";
+            + " ('archive_mode', 'shared_preload_libraries', 'max_connections', 'max_locks_per_transaction', 'max_prepared_transactions', 'max_worker_processes', 'max_replication_slots', 'track_commit_timestamp', 'dynamic_library_path')";
 
     private static final String ARCHIVE = "archive_mode";
 
@@ -49,6 +49,8 @@ final class BareConfig {
         on.writer().write(hba, "local all all trust\n");
         StringBuilder ofNew = new StringBuilder("# For the moments of an upgrade.\n");
         ofNew.append(ConfigText.setting("hba_file", hba.toString()));
+        // An apply worker would confirm changes to its publisher that the new data may not get.
+        ofNew.append(ConfigText.setting("max_logical_replication_workers", "0"));
         StringBuilder archive = new StringBuilder();
         for (List<Optional<String>> row : present.rows(NAMES)) {
             String name = row.get(0).orElseThrow();

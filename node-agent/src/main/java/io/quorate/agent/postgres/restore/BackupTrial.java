@@ -97,14 +97,18 @@ public final class BackupTrial {
 
     /** Whether pgBackRest is installed, and knows this release of PostgreSQL. */
     public Optional<String> ofProgram(Deadline deadline) throws InterruptedException {
+        return ofProgram(on, DataDirectoryLook.majorVersion(on.files().data()).orElse(0), deadline);
+    }
+
+    /** Checks the same for another major version of PostgreSQL. */
+    public static Optional<String> ofProgram(ServerContext on, int postgresVersion, Deadline deadline)
+            throws InterruptedException {
         String missing = "pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest)";
         try {
             ProgramRun run = on.programs().other(List.of(PgBackRest.PROGRAM, "version"), deadline, line -> {});
             Matcher version = VERSION.matcher(run.output());
             return version.find()
-                    ? tooOld(
-                            version.group(1),
-                            DataDirectoryLook.majorVersion(on.files().data()).orElse(0))
+                    ? tooOld(version.group(1), postgresVersion)
                     : Optional.of(missing + ": pgbackrest version " + run.summary());
         } catch (OperationFailed notStarted) {
             return Optional.of(missing);

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.access.Staging;
 import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -174,7 +175,7 @@ final class ScratchServer {
         settings.put("log_timezone", "UTC");
         settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
         // They may have been raised since the backup.
-        Optional<Path> living = Stream.of(on.files().data(), on.files().beforeUpgrade())
+        Optional<Path> living = Stream.concat(Stream.of(on.files().data()), Staging.displaced(on.files()).stream())
                 .filter(place -> DataDirectoryLook.majorVersion(place).equals(DataDirectoryLook.majorVersion(data)))
                 .findFirst();
         ControlData present = living.isPresent() ? programs.controlData(living.get(), deadline) : control;

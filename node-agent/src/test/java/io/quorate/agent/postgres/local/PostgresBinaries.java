@@ -27,7 +27,7 @@ final class PostgresBinaries {
         return version.isEmpty() ? installed() : ofVersion(version);
     }
 
-    private static Path ofVersion(String version) {
+    static Path ofVersion(String version) {
         try {
             Process fetch = new ProcessBuilder(FETCH.toString(), version)
                     .redirectError(ProcessBuilder.Redirect.INHERIT)

@@ -140,7 +140,10 @@ public final class TestServer {
                 settings.applicationRole(),
                 settings.applicationDatabase(),
                 divergentWalQuota,
-                settings.reserved());
+                settings.reserved(),
+                Optional.empty(),
+                ResponseTimeouts.DEFAULT,
+                settings.roleHook());
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;
     }
@@ -165,7 +168,8 @@ public final class TestServer {
                 settings.divergentWalQuota(),
                 settings.reserved(),
                 settings.certificate(),
-                timeouts);
+                timeouts,
+                settings.roleHook());
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;
     }

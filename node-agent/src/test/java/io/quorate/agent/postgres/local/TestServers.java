@@ -255,7 +255,8 @@ public final class TestServers implements AutoCloseable {
                 1L << 30,
                 new ReservedSpace(home, 1L << 20),
                 isEncrypted ? Optional.of(makeCertificate(home, node)) : Optional.empty(),
-                ResponseTimeouts.DEFAULT);
+                ResponseTimeouts.DEFAULT,
+                Optional.of(home.resolve("hook.sh")));
     }
 
     private static Path makeCertificate(Path home, String node) throws IOException {
