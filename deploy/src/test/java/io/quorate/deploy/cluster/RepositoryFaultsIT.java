@@ -112,7 +112,8 @@ class RepositoryFaultsIT {
                 cluster.dataNamesBut(primary()).stream().sorted().findFirst().orElseThrow();
         awaitProblem("did not pass its proof");
         cluster.stop(verifier);
-        awaitProblem("the verification failed on " + verifier);
+        awaitProblem("has not reported for");
+        awaitProblem("did not pass its proof");
 
         Files.move(mountPoint, folder.resolve("lost"));
         Files.move(ServerAccount.newDirectory(folder), mountPoint);

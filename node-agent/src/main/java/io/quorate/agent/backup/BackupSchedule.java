@@ -24,12 +24,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Begins what is due on this node, and tells people how things stand. What is due is read off the repository and the dumps' directory, so the next
  * primary goes on. A look waits for neither of them.
  */
 final class BackupSchedule implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupSchedule.class);
     private static final Duration LONGEST_STALL = Duration.ofHours(2);
     private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
     private static final Duration SOON = Duration.ofSeconds(10);
@@ -62,6 +65,11 @@ final class BackupSchedule implements AutoCloseable {
 
     /** Ends what the proof of an earlier agent has left running. Never blocks. */
     void tidy() {
+        try {
+            server.removeLeftoverListings();
+        } catch (IOException e) {
+            LOG.atWarn().setCause(e).log("could not remove old listings of the backup repository");
+        }
         if (server.isProofLeft()) {
             boolean unused = proofs.offer(phases -> {
                 server.tidy();

@@ -6,6 +6,7 @@ import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
@@ -125,5 +126,15 @@ class DiscretionTest {
 
     private static LoggedDecision event(String rule, String what, String requestedBy, String fact) {
         return new LoggedDecision(NODE_A, ClusterStates.EPOCH, rule, what, List.of(fact), requestedBy, 0);
+    }
+
+    @Test
+    void the_files_of_a_damaged_backup_are_shown_and_no_other_path() {
+        String damaged = BackupAlarm.BACKUP_DAMAGED.problem("20261227-134904F has invalid page checksums in ");
+        String relations = damaged + "base/5/16391, pg_tblspc/16384/PG_15_202209061/5/16400_fsm.1 and 3 more files";
+
+        assertThat(Discretion.ofNode(relations)).isEqualTo(relations);
+        assertThat(Discretion.ofNode(damaged + "/srv/secret"))
+                .isEqualTo("the newest backup is damaged" + Discretion.CUT);
     }
 }

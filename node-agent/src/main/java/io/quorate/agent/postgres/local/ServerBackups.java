@@ -73,15 +73,8 @@ public final class ServerBackups {
         /** How far a backup is, for people. */
         void phase(String words);
 
-        /** The backups of the present data, oldest first: before one is made, and after it. */
-        default void seen(List<StoredBackup> present) {}
-
         /** Receives the result of the inspections before and after a backup. */
-        default void inspected(RepositoryHealth health) {
-            seen(health.contents().backups().stream()
-                    .filter(backup -> !backup.isFormer())
-                    .toList());
-        }
+        default void inspected(RepositoryHealth health) {}
     }
 
     @FunctionalInterface
@@ -410,6 +403,11 @@ public final class ServerBackups {
 
     public void storeFailedVerificationOfPeer(Optional<FailedVerification> failure) throws IOException {
         otherFailure.write(failure);
+    }
+
+    /** Removes the listings of the repository that a killed agent has left. Must not run while the repository is inspected. */
+    public void removeLeftoverListings() throws IOException {
+        PgBackRest.removeLeftoverOutput(on);
     }
 
     /** One is under way, or was when an agent ended. */

@@ -12,6 +12,7 @@ import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -51,6 +52,7 @@ public final class PgBackRest {
 
     private static final Pattern MANIFEST_REFERENCE = Pattern.compile("\"reference\":\"([^\"]+)\"");
     private static final int MAX_FILES_MARKED = 20;
+    private static final String OUTPUT_PREFIX = "backups-";
 
     private final ServerContext on;
     private final BackupPlan plan;
@@ -151,7 +153,7 @@ public final class PgBackRest {
     private <T> T query(String name, List<String> more, OutputReader<T> reader, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         // A program's output is kept for messages only, and this may be long. Each thread may ask.
-        Path answer = on.files().state().resolve("backups-" + UUID.randomUUID() + ".json");
+        Path answer = on.files().state().resolve(OUTPUT_PREFIX + UUID.randomUUID() + ".json");
         List<String> command = new ArrayList<>(
                 List.of("/bin/sh", "-c", "umask 077 && exec \"$@\" >\"$0\"", answer.toString(), PROGRAM));
         command.addAll(List.of("--repo=1", "--log-level-console=off", "--log-level-stderr=warn"));
@@ -161,6 +163,18 @@ public final class PgBackRest {
             return reader.read(answer);
         } finally {
             Files.deleteIfExists(answer);
+        }
+    }
+
+    /** Removes the output files of queries that an earlier agent did not finish. */
+    public static void removeLeftoverOutput(ServerContext on) throws IOException {
+        if (Files.isDirectory(on.files().state())) {
+            try (DirectoryStream<Path> files =
+                    Files.newDirectoryStream(on.files().state(), OUTPUT_PREFIX + "*.json")) {
+                for (Path file : files) {
+                    Files.deleteIfExists(file);
+                }
+            }
         }
     }
 

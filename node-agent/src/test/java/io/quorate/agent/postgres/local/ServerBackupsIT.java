@@ -43,16 +43,7 @@ class ServerBackupsIT {
     private Path repository;
     private Path ownFile;
     private BackupPlan plan;
-    private List<StoredBackup> present = List.of();
-    private final ServerBackups.Watcher watcher = new ServerBackups.Watcher() {
-        @Override
-        public void phase(String words) {}
-
-        @Override
-        public void seen(List<StoredBackup> all) {
-            present = all;
-        }
-    };
+    private final ServerBackups.Watcher watcher = phase -> {};
 
     @BeforeEach
     void create() throws Exception {
@@ -245,7 +236,9 @@ class ServerBackupsIT {
         assertThat(keep()).isEmpty();
         assertThat(backups(a).keep(plan, Set.of(), Optional.of("incr"), watcher, LIMIT))
                 .isPresent();
-        assertThat(present).extracting(StoredBackup::type).containsExactly("full", "full", "full", "incr");
+        assertThat(backups(a).list(plan, LIMIT).all())
+                .extracting(StoredBackup::type)
+                .containsExactly("full", "full", "full", "incr");
         assertThat(prove()).contains("I: restored it");
     }
 
