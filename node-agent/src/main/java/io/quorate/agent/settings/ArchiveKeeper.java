@@ -2,16 +2,20 @@ package io.quorate.agent.settings;
 
 import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
+import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.StatusBoard;
+import io.quorate.agent.postgres.ArchiveReports;
 import io.quorate.agent.postgres.local.ServerArchive;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -23,11 +27,22 @@ import org.slf4j.LoggerFactory;
 /** Looks after the WAL archive on a thread of its own, {@code archive}: the user's command may take its time. */
 public final class ArchiveKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveKeeper.class);
-    /** For what costs no session. */
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    /** Files are checked this often, and so is the server while a new primary has inherited files pending. */
+    private static final Duration INTERVAL = Duration.ofMillis(250);
 
-    /** So many intervals lie between two looks at a primary that has nothing new. */
-    private static final int QUIET_INTERVALS = 10;
+    /** For this long after a promotion, the server is checked at every interval if there is work. */
+    private static final Duration TAKEOVER = Duration.ofSeconds(30);
+
+    /** The time between two checks of the server afterwards, with and without work. */
+    private static final Duration BUSY = Duration.ofSeconds(1);
+
+    private static final Duration QUIET = Duration.ofSeconds(10);
+
+    /** The previous primary gives its archiver 5 s after the shutdown, and then reports its mark. */
+    private static final Duration FORMER_PRIMARY_STOPS = Duration.ofSeconds(7);
+
+    /** Once the previous primary is a standby, its mark is final and arrives with one of its next reports. */
+    private static final Duration FORMER_PRIMARY_REPORTS = Duration.ofSeconds(3);
 
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
@@ -42,7 +57,8 @@ public final class ArchiveKeeper implements AutoCloseable {
     });
     private String lastFailure = "";
     private Optional<Promotion> lookedAt = Optional.empty();
-    private int intervalsSince;
+    private long promotedAtNanos;
+    private long lookedAtNanos;
 
     private ArchiveKeeper(NodeId self, ClusterLog log, StatusBoard board, Journal journal) {
         this.self = self;
@@ -65,23 +81,20 @@ public final class ArchiveKeeper implements AutoCloseable {
     private void look(ServerArchive archive) {
         ClusterState state = log.applied().state();
         Optional<NodeId> primary = state.primary().map(Promotion::holder);
-        if (primary.isEmpty() || state.isInMaintenance(self)) {
-            return;
-        }
         try {
+            archive.refreshMark();
+            if (primary.isEmpty() || state.isInMaintenance(self)) {
+                return;
+            }
             if (primary.get().equals(self)) {
                 if (!isDue(state, archive)) {
                     return;
                 }
-                for (String event : archive.look(state.history(), LIMIT)) {
+                for (String event : archive.look(state.history(), reports(state), LIMIT)) {
                     journal.note(Note.of(state.lastEpoch(), event));
                 }
             } else {
-                Optional<WalPosition> whole =
-                        board.last(primary.get()).map(SeenStatus::status).flatMap(status -> status.archived());
-                if (whole.isPresent()) {
-                    archive.heard(whole.get());
-                }
+                follow(state.primary().orElseThrow(), archive);
             }
             lastFailure = "";
         } catch (IOException | RuntimeException e) {
@@ -89,14 +102,53 @@ public final class ArchiveKeeper implements AutoCloseable {
         }
     }
 
-    /** A new primary does not wait: until it has handed over, a restore to the latest state lacks rows, and nothing tells. */
-    private boolean isDue(ClusterState state, ServerArchive archive) {
-        if (++intervalsSince < QUIET_INTERVALS && lookedAt.equals(state.primary()) && !archive.isLookDue()) {
-            return false;
+    /** Until a new primary has archived what it inherited, it reports an old mark. That must not replace the later one of the previous primary. */
+    private void follow(Promotion primary, ServerArchive archive) throws IOException {
+        archive.standBy();
+        Optional<WalPosition> whole = board.last(primary.holder())
+                .flatMap(seen -> seen.status().archived())
+                .filter(mark -> mark.timeline().equals(primary.timeline())
+                        || archive.mark().isEmpty());
+        if (whole.isPresent()) {
+            archive.heard(whole.get());
         }
-        lookedAt = state.primary();
-        intervalsSince = 0;
+    }
+
+    /** A new primary does not wait: until it has handed over, a restore to the latest state lacks rows, and nothing tells. */
+    private boolean isDue(ClusterState state, ServerArchive archive) throws IOException {
+        if (!lookedAt.equals(state.primary())) {
+            lookedAt = state.primary();
+            promotedAtNanos = System.nanoTime();
+        } else if (isWithin(QUIET, lookedAtNanos)) {
+            boolean mayLook = isWithin(TAKEOVER, promotedAtNanos) || !isWithin(BUSY, lookedAtNanos);
+            if (!mayLook || !archive.isLookDue()) {
+                return false;
+            }
+        }
+        lookedAtNanos = System.nanoTime();
         return true;
+    }
+
+    private ArchiveReports reports(ClusterState state) {
+        List<WalPosition> marks = board.all().values().stream()
+                .map(SeenStatus::status)
+                .filter(status -> status.systemIdentifier().equals(state.systemIdentifier()))
+                .flatMap(status -> status.archived().stream())
+                .toList();
+        Optional<Timeline> parent = state.primary().map(Promotion::parentTimeline);
+        boolean isFinishing = state.history().stream()
+                .filter(former -> parent.equals(Optional.of(former.timeline()))
+                        && !former.holder().equals(self))
+                .flatMap(former -> board.last(former.holder()).stream())
+                .filter(SeenStatus::isFresh)
+                .anyMatch(seen -> isWithin(
+                        seen.status().role() == NodeRole.STANDBY ? FORMER_PRIMARY_REPORTS : FORMER_PRIMARY_STOPS,
+                        promotedAtNanos));
+        return new ArchiveReports(marks, isFinishing);
+    }
+
+    private static boolean isWithin(Duration span, long startNanos) {
+        return System.nanoTime() - startNanos < span.toNanos();
     }
 
     /** What fails again and again is told once. */

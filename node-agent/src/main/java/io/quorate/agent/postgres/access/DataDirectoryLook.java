@@ -15,6 +15,7 @@ import java.util.Optional;
 /** What can be said of the data directory from its files alone. */
 public final class DataDirectoryLook {
     private static final int STATE_OFFSET = 16;
+    private static final int SHUT_DOWN = 1;
     private static final int SHUTTING_DOWN = 3;
     private static final int IN_PRODUCTION = 6;
 
@@ -82,6 +83,15 @@ public final class DataDirectoryLook {
         }
         int state = ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getInt(STATE_OFFSET);
         return state < SHUTTING_DOWN || state > IN_PRODUCTION;
+    }
+
+    /** Returns whether the state in pg_control is that of a primary that runs, has crashed or has been shut down. */
+    public static boolean lastRanAsPrimary(byte[] control) {
+        if (control.length < STATE_OFFSET + Integer.BYTES) {
+            return false;
+        }
+        int state = ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getInt(STATE_OFFSET);
+        return state == SHUT_DOWN || state == SHUTTING_DOWN || state == IN_PRODUCTION;
     }
 
     /** The first eight bytes of pg_control, in every version, in the machine's byte order. Unsigned. */

@@ -3,13 +3,16 @@ package io.quorate.agent.postgres.access;
 import io.quorate.agent.process.DurableFiles;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The files of a {@code pg_wal}: eight digits for the timeline, then sixteen that count the segments. */
@@ -22,6 +25,9 @@ public final class WalSegments {
     private static final String STATUS = "archive_status";
     private static final String READY = ".ready";
     private static final String DONE = ".done";
+
+    /** Marks an unarchived file that is kept from the archiver. PostgreSQL ignores this suffix, and does not recycle a file without {@code .done}. */
+    private static final String HELD = ".held";
 
     private final Path directory;
 
@@ -88,7 +94,7 @@ public final class WalSegments {
         }
     }
 
-    /** Names of what is here and waits for the archiver, in its order: history files first, then by age. */
+    /** Names of what is here and waits for the archiver or is withheld from it, in its order: history files first, then by age. */
     public List<String> unarchived() throws IOException {
         Path status = directory.resolve(STATUS);
         if (Files.notExists(status)) {
@@ -96,8 +102,11 @@ public final class WalSegments {
         }
         try (Stream<Path> files = Files.list(status)) {
             return files.map(file -> String.valueOf(file.getFileName()))
-                    .filter(name -> name.endsWith(READY))
-                    .map(name -> name.substring(0, name.length() - READY.length()))
+                    .filter(name -> name.endsWith(READY) || name.endsWith(HELD))
+                    .map(name -> name.substring(0, name.lastIndexOf('.')))
+                    .distinct()
+                    // A checkpoint may have queued a withheld file, and the archiver may have archived it since.
+                    .filter(name -> isReady(name) || !isArchived(name))
                     .filter(name -> Files.exists(directory.resolve(name)))
                     .sorted(Comparator.comparing((String name) -> !name.endsWith(".history"))
                             .thenComparing(Comparator.naturalOrder()))
@@ -109,6 +118,20 @@ public final class WalSegments {
         return Files.exists(status(name, DONE));
     }
 
+    /** Returns whether the file is in the archiver's queue. */
+    public boolean isReady(String name) {
+        return Files.exists(status(name, READY));
+    }
+
+    /** Returns the position itself, or the start of the first later segment of its timeline that is not marked as archived. */
+    public WalPosition firstUnarchivedFrom(WalPosition position, long segmentBytes) {
+        Lsn at = position.lsn();
+        while (isArchived(name(position.timeline(), at, segmentBytes))) {
+            at = new Lsn(at.value() - Long.remainderUnsigned(at.value(), segmentBytes) + segmentBytes);
+        }
+        return new WalPosition(position.timeline(), at);
+    }
+
     public boolean isThere(String name) {
         return Files.exists(directory.resolve(name));
     }
@@ -116,29 +139,58 @@ public final class WalSegments {
     /** It waits for the archiver no more, and does not count as archived either. */
     public void forget(String name) throws IOException {
         Files.deleteIfExists(status(name, READY));
+        Files.deleteIfExists(status(name, HELD));
     }
 
     /** To be archived, also if it was taken for archived. */
     public void await(DurableFiles writer, String name) throws IOException {
-        if (isArchived(name)) {
-            rename(name, DONE, READY);
-        } else if (Files.notExists(status(name, READY))) {
-            writer.makeDirectory(directory.resolve(STATUS));
-            writer.write(status(name, READY), "");
+        setStatus(writer, name, READY);
+    }
+
+    /** Marks a file as unarchived, but keeps it out of the archiver's queue. */
+    public void withhold(DurableFiles writer, String name) throws IOException {
+        setStatus(writer, name, HELD);
+    }
+
+    /** Marks a file that was waiting as archived. */
+    public void archived(DurableFiles writer, String name) throws IOException {
+        setStatus(writer, name, DONE);
+    }
+
+    /**
+     * Corrects the status files that pg_rewind has copied from its source. The source archives its own pending files: if this node archived one of
+     * them first, the source's archiver might be refused that file forever.
+     *
+     * @param names the files that were unarchived on this node before the rewind
+     */
+    public void stillUnarchived(DurableFiles writer, List<String> names) throws IOException {
+        Set<String> own = Set.copyOf(names);
+        for (String name : unarchived()) {
+            if (!own.contains(name)) {
+                archived(writer, name);
+            }
+        }
+        for (String name : names) {
+            if (isThere(name) && isArchived(name)) {
+                await(writer, name);
+            }
         }
     }
 
-    /** Of one that waited. */
-    public void archived(String name) throws IOException {
-        rename(name, READY, DONE);
-    }
-
-    /** pg_rewind says of them what its source does: a standby takes all that it receives for archived. */
-    public void stillUnarchived(List<String> names) throws IOException {
-        for (String name : names) {
-            if (Files.exists(directory.resolve(name)) && Files.exists(status(name, DONE))) {
-                rename(name, DONE, READY);
+    /** Leaves exactly one status file. The archiver may rename {@code .ready} at any time, which at worst causes another attempt. */
+    private void setStatus(DurableFiles writer, String name, String suffix) throws IOException {
+        for (String other : List.of(DONE, READY, HELD)) {
+            if (!other.equals(suffix)) {
+                try {
+                    rename(name, other, suffix);
+                } catch (NoSuchFileException expected) {
+                    // The file does not have that status.
+                }
             }
+        }
+        if (Files.notExists(status(name, suffix)) && !isArchived(name)) {
+            writer.makeDirectory(directory.resolve(STATUS));
+            writer.write(status(name, suffix), "");
         }
     }
 

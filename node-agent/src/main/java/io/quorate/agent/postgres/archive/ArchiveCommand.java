@@ -1,6 +1,8 @@
 package io.quorate.agent.postgres.archive;
 
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -17,7 +19,45 @@ final class ArchiveCommand {
     /** Its ArchiveDuplicateError: it has a segment of that name, with other bytes. */
     private static final int PGBACKREST_HAS_ANOTHER = 45;
 
+    private static final Pattern PUSH = Pattern.compile("\\barchive-push\\s+(%p|\"%p\"|'%p')");
+
+    /** An absolute path that the shell does not expand, bare or in quotes. */
+    private static final String PATH = "(/[\\w/.,:=+@%-]+|\"/[^\"$`\\\\]+\"|'/[^']+')";
+
+    /** The commands that copy a file into a directory and do nothing else. The first group is the destination. */
+    private static final List<Pattern> COPIES = List.of(
+            // The PostgreSQL manual's, also with a temporary file or with gzip.
+            Pattern.compile("(?:test|\\[) +! +-[ef] +" + PATH + "(?: +])? *&& *(?:cp|gzip) [^;&|]*%p[^;&|]*"
+                    + "(?:&& *(?:mv|sync|chmod) [^;&|]*)*"),
+            // That of deploy/docs/backup.md, which ends by comparing.
+            Pattern.compile("test -f " + PATH + " \\|\\| \\{[^}]*}; cmp %p \\1(?: && sync [^;&|]*)?"));
+
     private ArchiveCommand() {}
+
+    /** Returns the path at which the command stores a file, as a word for the shell, or nothing if the command has an unknown form. */
+    static Optional<String> destination(String command, String name) {
+        return COPIES.stream()
+                .map(pattern -> pattern.matcher(command.strip()))
+                .filter(Matcher::matches)
+                .map(copy -> copy.group(1))
+                .filter(path -> path.contains("%f") && !path.contains("%p"))
+                .map(path -> of(path, "", name))
+                .findFirst();
+    }
+
+    /**
+     * Returns the command that fetches a segment from pgBackRest's repository, or nothing for another archive.
+     *
+     * @param target a word for the shell
+     */
+    static Optional<String> fetch(String command, String name, String target) {
+        Matcher push = PUSH.matcher(command);
+        if (!tellsWhatItHas(command) || !push.find()) {
+            return Optional.empty();
+        }
+        return Optional.of(of(command.substring(0, push.start()), "", name) + "--no-archive-async archive-get " + name
+                + " " + target + of(command.substring(push.end()), "", name));
+    }
 
     /**
      * Whether a failure for a file that the archive has can be told from an outage. pgBackRest takes the same file again, and has an exit code for

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
+import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -11,43 +12,81 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Up to where the archive is whole: it has all WAL before this position, and the history files of all timelines up to this one. A standby keeps
- * what the primary says, to go on from there. It outlives the agent.
+ * Records how far archiving has come: all WAL before this position has been archived, and so have the history files of all timelines up to this
+ * one, except for gaps that have been reported. The mark is a lower bound. A standby stores the primary's mark, and continues from it when it is
+ * promoted.
  */
 final class ArchiveMark {
+    private final ServerContext on;
     private final Path file;
-    private final DurableFiles writer;
-    private volatile Optional<WalPosition> known = Optional.empty();
-    private boolean isRead;
 
-    ArchiveMark(Path file, DurableFiles writer) {
-        this.file = file;
-        this.writer = writer;
+    /** Holds the result of {@link FinalArchiveMark}, which another thread writes. */
+    private final Path finalFile;
+
+    /** Holds the system identifier that the mark belongs to. A restore or a major upgrade changes it. */
+    private final Path systemFile;
+
+    private volatile Optional<WalPosition> known = Optional.empty();
+
+    ArchiveMark(ServerContext on) {
+        this.on = on;
+        this.file = on.files().archiveMark();
+        this.finalFile = file.resolveSibling("archive_final.txt");
+        this.systemFile = file.resolveSibling("archive_system.txt");
     }
 
-    /** As it was read or moved last; callable from any thread. */
+    /** Returns what was last read or written. May be called from any thread. */
     Optional<WalPosition> known() {
         return known;
     }
 
-    /** One that cannot be read is as good as none. */
+    /** Returns nothing if the mark is missing or garbled, or belongs to another database system. */
     Optional<WalPosition> read() throws IOException {
-        if (!isRead) {
-            known = Files.exists(file) ? parse(Files.readString(file, StandardCharsets.ISO_8859_1)) : Optional.empty();
-            isRead = true;
-        }
+        Optional<WalPosition> stored = isOfAnotherSystem() ? Optional.empty() : parse(file);
+        Optional<WalPosition> atStop = parse(finalFile);
+        known = stored.map(mark -> atStop.filter(last ->
+                        last.timeline().equals(mark.timeline()) && last.lsn().isAfter(mark.lsn()))
+                .orElse(mark));
         return known;
     }
 
     void move(WalPosition to) throws IOException {
-        if (!read().equals(Optional.of(to))) {
-            writer.writeForThisRun(file, to.timeline().number() + " " + to.lsn() + "\n");
-            known = Optional.of(to);
+        if (read().equals(Optional.of(to))) {
+            return;
         }
+        on.writer().writeForThisRun(file, text(to));
+        Optional<String> system = system();
+        if (system.isPresent()) {
+            boolean unused = on.writer().writeChanged(systemFile, system.get());
+        }
+        known = Optional.of(to);
     }
 
-    private static Optional<WalPosition> parse(String text) {
-        String[] words = text.strip().split(" ", -1);
+    void recordFinal(WalPosition position) throws IOException {
+        on.writer().writeForThisRun(finalFile, text(position));
+    }
+
+    private boolean isOfAnotherSystem() throws IOException {
+        Optional<String> system = system();
+        return system.isPresent()
+                && Files.exists(systemFile)
+                && !Files.readString(systemFile, StandardCharsets.ISO_8859_1).equals(system.get());
+    }
+
+    private Optional<String> system() {
+        return DataDirectoryLook.systemIdentifier(on.files()).map(system -> Long.toUnsignedString(system) + "\n");
+    }
+
+    private static String text(WalPosition position) {
+        return position.timeline().number() + " " + position.lsn() + "\n";
+    }
+
+    private static Optional<WalPosition> parse(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            return Optional.empty();
+        }
+        String[] words =
+                Files.readString(file, StandardCharsets.ISO_8859_1).strip().split(" ", -1);
         try {
             return words.length == 2
                     ? Optional.of(new WalPosition(new Timeline(Long.parseLong(words[0])), Lsn.parse(words[1])))

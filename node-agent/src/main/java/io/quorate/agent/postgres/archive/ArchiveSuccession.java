@@ -1,9 +1,12 @@
 package io.quorate.agent.postgres.archive;
 
+import io.quorate.agent.postgres.ArchiveReports;
+import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;
@@ -11,9 +14,14 @@ import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Has a new primary archive what those before it had not: their last WAL, and a history file for each timeline below its own. PostgreSQL takes
@@ -25,29 +33,49 @@ public final class ArchiveSuccession {
             + " AND (current_setting('archive_command') <> '' OR COALESCE(current_setting('archive_library', true), '') <> ''),"
             + " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END";
 
+    /** Limits the search in the archive for segments that this node does not have. */
+    private static final Duration SEARCH = Duration.ofSeconds(30);
+
     private final ServerContext on;
     private final WalSegments wal;
     private final ArchiveMark mark;
 
-    /** On a primary, from its first look on, unless the archive was whole in its timeline by then. */
+    /** Present while this node is a primary that archives. */
     private Optional<Inheritance> inheritance = Optional.empty();
 
-    /**
-     * @param heir the primary's timeline
-     * @param wal has been handed to the archiver
-     * @param hasHistories they have been, too
-     */
-    private record Inheritance(Timeline heir, FormerWal wal, InheritedFiles files, boolean hasHistories) {}
+    /** Holds the state of the takeover for one timeline. */
+    private static final class Inheritance {
+        final TimelineHistory own;
+        final long segmentBytes;
+        final InheritedFiles files;
+
+        /** The segments that this node marked as archived only because it received them. A later mark confirms them. */
+        final Set<String> received = new HashSet<>();
+
+        boolean hasWithheldWal;
+        boolean hasHistories;
+
+        Inheritance(ServerContext on, TimelineHistory own, long segmentBytes) {
+            this.own = own;
+            this.segmentBytes = segmentBytes;
+            this.files = new InheritedFiles(on, own, segmentBytes);
+        }
+    }
 
     public ArchiveSuccession(ServerContext on) {
         this.on = on;
         this.wal = new WalSegments(on.files().data().resolve(ServerFiles.WAL));
-        this.mark = new ArchiveMark(on.files().archiveMark(), on.writer());
+        this.mark = new ArchiveMark(on);
     }
 
     /** Up to where the archive is whole, as far as this node knows; callable from any thread. */
     public Optional<WalPosition> mark() {
         return mark.known();
+    }
+
+    /** Reads the mark again, because a stop of the server may have advanced it. */
+    public void refreshMark() throws IOException {
+        Optional<WalPosition> unused = mark.read();
     }
 
     /** On a standby: the primary says so. */
@@ -56,16 +84,22 @@ public final class ArchiveSuccession {
         mark.move(whole);
     }
 
-    private void disinherit() {
-        inheritance.ifPresent(left -> left.files().close());
+    /** Ends the takeover when this node is not the primary. {@link LateArchiving} handles the files that are left. */
+    public void disinherit() {
+        inheritance.ifPresent(left -> left.files.close());
         inheritance = Optional.empty();
     }
 
-    /** Whether a look would hand history files over now. Until then a recovery to the latest timeline may end too early. Asks no server. */
-    public boolean isHandOverDue() {
-        return inheritance
-                .filter(left -> !left.hasHistories() && wal.isArchived(TimelineHistory.fileName(left.heir())))
-                .isPresent();
+    /** Returns whether inherited files are pending or the mark can advance. Reads only files. */
+    public boolean isLookDue() throws IOException {
+        if (inheritance.isEmpty()) {
+            return false;
+        }
+        Inheritance left = inheritance.get();
+        Optional<WalPosition> whole = markOn(left.own.timeline());
+        return whole.isEmpty()
+                || !wal.firstUnarchivedFrom(whole.get(), left.segmentBytes).equals(whole.get())
+                || !left.files.pending().isEmpty();
     }
 
     /**
@@ -74,7 +108,7 @@ public final class ArchiveSuccession {
      * @param promotions that are recorded
      * @return what was done, as sentences
      */
-    public List<String> look(ServerSession session, List<Promotion> promotions)
+    public List<String> look(ServerSession session, List<Promotion> promotions, ArchiveReports reports)
             throws IOException, SQLException, InterruptedException {
         List<Optional<String>> fed = session.row(QUESTION);
         Optional<String> segment = fed.get(1);
@@ -83,56 +117,125 @@ public final class ArchiveSuccession {
             return List.of();
         }
         Timeline own = WalSegments.timeline(segment.get());
-        long bytes = WalSegments.bytes(session);
-        PartialFile.passOverIfRefused(session, wal, on);
-        boolean isWhole =
-                own.number() == 1 || mark.read().map(WalPosition::timeline).equals(Optional.of(own));
-        List<String> told = isWhole ? List.of() : inherit(session, own, promotions, bytes);
-        if (isWhole
-                || inheritance
-                        .filter(left -> left.hasHistories() && left.files().isEmpty())
-                        .isPresent()) {
-            advance(own, segment.get(), bytes);
-        }
-        return told;
-    }
-
-    private List<String> inherit(ServerSession session, Timeline own, List<Promotion> promotions, long bytes)
-            throws IOException, SQLException, InterruptedException {
-        if (inheritance.filter(left -> left.heir().equals(own)).isEmpty()) {
+        if (inheritance.filter(left -> left.own.timeline().equals(own)).isEmpty()) {
             disinherit();
-            inheritance = Optional.of(handOverWal(session, own, promotions, bytes));
+            TimelineHistory history =
+                    own.number() == 1 ? TimelineHistory.first() : on.history().read(own);
+            inheritance = Optional.of(new Inheritance(on, history, WalSegments.bytes(session)));
         }
         Inheritance left = inheritance.orElseThrow();
-        if (left.hasHistories()) {
-            List<String> there = left.files().look(session);
-            return there.isEmpty()
-                    ? List.of()
-                    : List.of("takes for archived what the archive refuses, while it takes other files: "
-                            + String.join(", ", there));
+        boolean isWhole = own.number() == 1 || markOn(own).isPresent();
+        List<String> events = new ArrayList<>();
+        if (!isWhole && !left.hasHistories) {
+            events.addAll(inherit(session, left, promotions, reports));
         }
-        // Its own goes first: it shows that the archive takes anything, and no placeholder is ever the newest there.
-        if (!isHandOverDue()) {
-            return List.of();
+        events.addAll(left.files.poll(session, isWhole || left.hasHistories || !reports.isFormerPrimaryFinishing()));
+        if (isWhole || (left.hasHistories && left.files.pending().isEmpty())) {
+            advance(own, segment.get(), left.segmentBytes);
         }
-        List<String> histories = histories(on.history().read(own), promotions);
-        left.files().handOver(session, histories);
-        inheritance = Optional.of(new Inheritance(own, left.wal(), left.files(), true));
-        return told(histories.size() + left.wal().segments().size(), left.wal().missingFrom());
+        return events;
     }
 
-    /** At once, also while the archive is away: a checkpoint removes what is taken for archived. */
-    private Inheritance handOverWal(ServerSession session, Timeline own, List<Promotion> promotions, long bytes)
+    private Optional<WalPosition> markOn(Timeline timeline) throws IOException {
+        return mark.read().filter(whole -> whole.timeline().equals(timeline));
+    }
+
+    private List<String> inherit(
+            ServerSession session, Inheritance left, List<Promotion> promotions, ArchiveReports reports)
             throws IOException, SQLException, InterruptedException {
-        TimelineHistory history = on.history().read(own);
-        Optional<WalPosition> whole = mark.read().map(former(history, promotions)::onOwnLine);
-        FormerWal former = whole.isPresent() ? FormerWal.of(wal.names(), history, whole.get(), bytes) : FormerWal.NONE;
-        if (former.missingFrom().isPresent()) {
-            on.writer().write(on.files().archiveGap(), own.number() + "\n");
+        adoptLatestMark(left.own, promotions, reports.marks());
+        Optional<WalPosition> whole = mark.read().map(former(left.own, promotions)::onOwnLine);
+        FormerWal former = whole.isPresent()
+                ? FormerWal.of(wal.names(), left.own, whole.get(), left.segmentBytes)
+                : FormerWal.NONE;
+        withhold(left, former.segments());
+        boolean mayChange = reports.isFormerPrimaryFinishing() && !former.equals(FormerWal.NONE);
+        // Its own goes first: it shows that the archive takes anything, and no placeholder is ever the newest there.
+        if (mayChange || !wal.isArchived(TimelineHistory.fileName(left.own.timeline()))) {
+            return List.of();
         }
-        InheritedFiles files = new InheritedFiles(on);
-        files.handOver(session, former.segments());
-        return new Inheritance(own, former, files, false);
+        List<String> histories = histories(left.own, promotions);
+        for (String name : histories) {
+            if (!wal.isReady(name)) {
+                wal.withhold(on.writer(), name);
+            }
+        }
+        List<String> events = new ArrayList<>();
+        int files = histories.size() + former.segments().size();
+        if (files > 0) {
+            events.add("archives what the primaries before it may not have archived (files: " + files + ")");
+        }
+        findGap(session, left, former.missingFrom()).ifPresent(events::add);
+        left.hasHistories = true;
+        return events;
+    }
+
+    /** The previous primary reports its last segments only after it has stopped, and another standby may have received a later report. */
+    private void adoptLatestMark(TimelineHistory own, List<Promotion> promotions, List<WalPosition> others)
+            throws IOException {
+        Stream<WalPosition> usable = others.stream()
+                .filter(other -> own.timeline().isAfter(other.timeline()))
+                .filter(other -> own.includes(other.timeline())
+                        || promotions.stream().anyMatch(made -> made.timeline().equals(other.timeline())));
+        Optional<WalPosition> latest = Stream.concat(mark.read().stream(), usable)
+                .max(Comparator.comparingLong(
+                                (WalPosition each) -> each.timeline().number())
+                        .thenComparing(WalPosition::lsn));
+        if (latest.isPresent()) {
+            mark.move(latest.get());
+        }
+    }
+
+    /** Withholds the segments at once, also while the archive is unavailable, because a checkpoint removes what is marked as archived. */
+    private void withhold(Inheritance left, List<String> segments) throws IOException {
+        if (!left.hasWithheldWal) {
+            Set<String> unarchived = Set.copyOf(wal.unarchived());
+            for (String name : segments) {
+                if (!unarchived.contains(name)) {
+                    wal.withhold(on.writer(), name);
+                    left.received.add(name);
+                }
+            }
+            left.hasWithheldWal = true;
+        }
+        for (String name : List.copyOf(left.received)) {
+            if (!segments.contains(name)) {
+                wal.archived(on.writer(), name);
+                left.received.remove(name);
+            }
+        }
+    }
+
+    /** The mark is only a lower bound, so a segment that this node lacks is a gap only if the archive lacks it too. */
+    private Optional<String> findGap(ServerSession session, Inheritance left, Optional<Lsn> firstMissing)
+            throws IOException, SQLException, InterruptedException {
+        Deadline deadline = Deadline.in(SEARCH);
+        Optional<Lsn> missing = firstMissing;
+        while (missing.isPresent()) {
+            String name = FormerWal.nameOf(left.own, missing.get(), left.segmentBytes);
+            Result result = deadline.hasPassed()
+                    ? Result.UNKNOWN
+                    : new ArchiveProbe(on, ArchiverState.of(session).command()).find(name, left.segmentBytes);
+            if (result != Result.PRESENT) {
+                on.writer().write(on.files().archiveGap(), left.own.timeline().number() + "\n");
+                return Optional.of(describeGap(name, missing.get(), result));
+            }
+            WalPosition next =
+                    new WalPosition(left.own.timeline(), new Lsn(missing.get().value() + left.segmentBytes));
+            missing =
+                    FormerWal.of(wal.names(), left.own, next, left.segmentBytes).missingFrom();
+        }
+        return Optional.empty();
+    }
+
+    private static String describeGap(String name, Lsn start, Result result) {
+        return result == Result.UNKNOWN
+                ? "could not determine whether WAL from " + start + " on (segment " + name + ") is in the archive, and"
+                        + " this node does not have it. Check the archive, or make a new base backup"
+                : "WAL from " + start + " on is in no archive, and not here any more: segment " + name + " is "
+                        + (result == Result.ABSENT ? "missing" : "incomplete")
+                        + ". Recovery from an earlier base backup ends there, unless a previous primary returns with"
+                        + " that WAL. Make a new base backup";
     }
 
     private FormerHistories former(TimelineHistory own, List<Promotion> promotions) throws IOException {
@@ -172,26 +275,15 @@ public final class ArchiveSuccession {
     /** All that this server has written is archived in order, and what waits is known. */
     private void advance(Timeline own, String segment, long segmentBytes) throws IOException {
         List<String> waiting = wal.unarchived();
-        if (waiting.stream().anyMatch(name -> name.endsWith(TimelineHistory.SUFFIX))) {
+        if (waiting.contains(TimelineHistory.fileName(own))) {
             return;
         }
         Lsn first = waiting.stream()
-                .filter(name -> name.matches(WalSegments.NAME))
+                .filter(name -> name.matches(WalSegments.NAME)
+                        && WalSegments.timeline(name).equals(own))
                 .map(name -> WalSegments.start(name, segmentBytes))
                 .min(Lsn::compareTo)
                 .orElse(WalSegments.start(segment, segmentBytes));
-        mark.move(new WalPosition(own, first));
-    }
-
-    private static List<String> told(int files, Optional<Lsn> missingFrom) {
-        List<String> told = new ArrayList<>();
-        if (files > 0) {
-            told.add("archives what the primaries before it may not have archived (files: " + files + ")");
-        }
-        missingFrom.ifPresent(
-                lsn -> told.add(
-                        "WAL from " + lsn
-                                + " on is in no archive, and not here any more: a recovery from an earlier base backup ends there; make a new one"));
-        return told;
+        mark.move(wal.firstUnarchivedFrom(new WalPosition(own, first), segmentBytes));
     }
 }

@@ -11,6 +11,6 @@ public final class ArchivedPosition {
 
     /** Returns the position before which {@code archive_command} has accepted all WAL; empty if that is not known. */
     public static Optional<WalPosition> read(ServerContext on) throws IOException {
-        return new ArchiveMark(on.files().archiveMark(), on.writer()).read();
+        return new ArchiveMark(on).read();
     }
 }

@@ -7,12 +7,13 @@ import io.quorate.consensus.model.WalPosition;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The WAL before a primary's own timeline that the primaries before it may not have archived. Pure.
  *
  * @param segments names of those that are here, in order
- * @param missingFrom where WAL begins that is not here any more; empty when none is missing
+ * @param missingFrom the start of the first segment that this node does not have, which the archive may have nevertheless
  */
 record FormerWal(List<String> segments, Optional<Lsn> missingFrom) {
     static final FormerWal NONE = new FormerWal(List.of(), Optional.empty());
@@ -41,10 +42,18 @@ record FormerWal(List<String> segments, Optional<Lsn> missingFrom) {
                         .thenComparing(Comparator.naturalOrder()))
                 .toList();
         Lsn end = own.forks().get(own.forks().size() - 1).lsn();
-        boolean isAnyNeeded = Long.compareUnsigned(begin + segmentBytes, end.value()) <= 0;
-        boolean isFirstHere = !segments.isEmpty()
-                && WalSegments.start(segments.get(0), segmentBytes).value() == begin;
-        return new FormerWal(segments, isAnyNeeded && !isFirstHere ? Optional.of(new Lsn(begin)) : Optional.empty());
+        Set<String> present = Set.copyOf(segments);
+        for (long start = begin; Long.compareUnsigned(start + segmentBytes, end.value()) <= 0; start += segmentBytes) {
+            if (!present.contains(nameOf(own, new Lsn(start), segmentBytes))) {
+                return new FormerWal(segments, Optional.of(new Lsn(start)));
+            }
+        }
+        return new FormerWal(segments, Optional.empty());
+    }
+
+    /** Returns the name of the file that recovery reads for the segment that begins at this position. */
+    static String nameOf(TimelineHistory own, Lsn start, long segmentBytes) {
+        return WalSegments.name(own.timelineFrom(new Lsn(start.value() + segmentBytes - 1)), start, segmentBytes);
     }
 
     /** WAL behind the place where the line was left is another's: that of a primary that was given up, say. */

@@ -3,154 +3,248 @@ package io.quorate.agent.postgres.archive;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 
 /**
- * What PostgreSQL's archiver is to take though this server has not written it. Some of it may be in the archive, and many an archive refuses what it
- * has: the archiver would try such a file for ever, and nothing after it. So one that fails is taken back until the archive has taken another
- * segment, and then tried once more. What fails again is there, for all that can be told: unless the command
- * {@linkplain ArchiveCommand#tellsWhatItHas tells}, which is asked then.
+ * Passes the unarchived files of earlier timelines to a primary's archiver. The archive may have some of them already, and many commands refuse such
+ * a file. The archiver would then retry it forever, and archive nothing newer.
+ *
+ * <p>A file is therefore {@linkplain ArchiveProbe compared with the archive} first. Where that is not possible and the archiver fails, all inherited
+ * files are withheld until a newer segment has been archived. A file that fails in two such rounds is probably in the archive. pgBackRest is then
+ * asked directly; for any other command the segment is {@linkplain UnconfirmedWal kept for the operator}.
  */
 final class InheritedFiles {
-    /** What the archiver fails with now, what it has archived last, how many, and by which command. */
-    static final String ARCHIVER = "SELECT CASE WHEN last_failed_time > COALESCE(last_archived_time, '-infinity')"
-            + " THEN last_failed_wal END, last_archived_wal, archived_count,"
-            + " current_setting('archive_command') FROM pg_stat_archiver";
-
     private static final String WRITE = "SELECT pg_logical_emit_message(false, 'quorate', 'archive')";
     private static final String NEXT_SEGMENT = "SELECT pg_switch_wal()";
 
     private static final String TOPIC = "inherited WAL";
-    private static final Duration ASKING = Duration.ofMinutes(1);
+    private static final String CONSEQUENCE = "Recovery from an earlier base backup may end there. ";
+    private static final Duration COMMAND_LIMIT = Duration.ofMinutes(1);
+    private static final Duration RETRY = Duration.ofSeconds(5);
 
     private final ServerContext on;
     private final WalSegments wal;
-    private final Set<String> waiting = new TreeSet<>();
+    private final TimelineHistory own;
+    private final long segmentBytes;
 
-    /** Those that were taken back, with how many files had been archived then. A crash of the server begins that count anew. */
-    private final Map<String, Long> refused = new HashMap<>();
+    /** Maps each refused file to the archiver's count of archived files at that time. */
+    private final Map<String, Long> refusedAt = new HashMap<>();
 
-    private final Set<String> triedAgain = new TreeSet<>();
+    private final Set<String> refusedAgain = new HashSet<>();
+    private final Map<String, Deadline> retries = new HashMap<>();
+    private final Map<String, String> problems = new TreeMap<>();
+    private final List<String> events = new ArrayList<>();
 
-    InheritedFiles(ServerContext on) {
+    /** While this is present, no file is offered until the archiver's count of archived files differs from it. */
+    private Optional<Long> withheldAt = Optional.empty();
+
+    private long handledFailures = -1;
+
+    InheritedFiles(ServerContext on, TimelineHistory own, long segmentBytes) {
         this.on = on;
         this.wal = new WalSegments(on.files().wal());
+        this.own = own;
+        this.segmentBytes = segmentBytes;
     }
 
-    /** This node is primary no more, or anew. */
+    /** Withdraws the problems when this node is no longer the primary of that timeline. */
     void close() {
         on.problems().report(TOPIC, List.of());
     }
 
-    boolean isEmpty() {
-        return waiting.isEmpty();
+    /** Returns the unarchived files of earlier timelines, whether this agent or PostgreSQL has marked them. */
+    List<String> pending() throws IOException {
+        return wal.unarchived().stream().filter(this::isInherited).toList();
     }
 
-    void handOver(ServerSession session, Collection<String> names)
-            throws IOException, SQLException, InterruptedException {
-        if (names.isEmpty()) {
-            return;
-        }
-        for (String name : names) {
-            wal.await(on.writer(), name);
-            waiting.add(name);
-        }
-        new Archiver(on).wake(session);
-    }
-
-    /** Returns what is taken for archived, since the archive takes other files and not this one. */
-    List<String> look(ServerSession session) throws IOException, SQLException, InterruptedException {
-        List<Optional<String>> archiver = session.row(ARCHIVER);
-        long archived = Long.parseLong(archiver.get(2).orElse("0"));
-        boolean takesSegments =
-                archiver.get(1).filter(name -> name.matches(WalSegments.NAME)).isPresent();
-        waiting.removeIf(name -> wal.isArchived(name) || !wal.isThere(name));
-        refused.keySet().retainAll(waiting);
-        if (waiting.isEmpty()) {
-            close();
-        }
-        Optional<String> failing = archiver.get(0).filter(waiting::contains);
-        if (failing.isPresent()) {
-            // PostgreSQL itself has it wait again at a checkpoint.
-            wal.forget(failing.get());
-            if (refused.isEmpty()) {
-                // Where nobody writes, no segment would end.
-                session.execute(WRITE);
-                session.execute(NEXT_SEGMENT);
-            }
-            refused.putIfAbsent(failing.get(), archived);
-            new Archiver(on).wake(session);
-            return List.of();
-        }
-        List<String> proved = refused.entrySet().stream()
-                .filter(each -> takesSegments && archived != each.getValue())
-                .map(Map.Entry::getKey)
-                .toList();
-        refused.keySet().removeAll(proved);
-        return judge(session, proved, archiver.get(3).orElse(""));
-    }
-
-    /** @param names of those that were refused before the archive took another file */
-    private List<String> judge(ServerSession session, List<String> names, String command)
-            throws IOException, SQLException, InterruptedException {
-        List<String> twice = new ArrayList<>();
-        List<String> again = new ArrayList<>();
-        names.forEach(name -> (triedAgain.add(name) ? again : twice).add(name));
-        handOver(session, again);
-        List<String> there = new ArrayList<>();
-        Deadline deadline = Deadline.in(ASKING);
-        for (String name : twice) {
-            if (ArchiveCommand.tellsWhatItHas(command)) {
-                ask(command, name, deadline).ifPresent(there::add);
-            } else {
-                settle(name);
-                there.add(name);
-            }
-        }
-        return there;
+    private boolean isInherited(String name) {
+        return name.matches("[0-9A-F]{8}.*") && own.timeline().isAfter(WalSegments.timeline(name));
     }
 
     /**
-     * By the command itself, because the archiver does not tell its exit code. One that is neither taken nor there goes round once more. Returns the
-     * name if the archive has another file of it.
+     * Handles a failure of the archiver, and offers it the withheld files that are due.
+     *
+     * @param mayOffer false while the previous primary may still be archiving the same files
+     * @return the events to record
      */
-    private Optional<String> ask(String command, String name, Deadline deadline)
-            throws IOException, InterruptedException {
-        String line = ArchiveCommand.of(command, on.files().wal().resolve(name).toString(), name);
-        ProgramRun run;
-        try {
-            run = on.programs().archive(line, deadline);
-        } catch (OperationFailed e) {
-            wal.await(on.writer(), name);
-            throw new IOException(e.getMessage(), e);
+    List<String> poll(ServerSession session, boolean mayOffer) throws IOException, SQLException, InterruptedException {
+        ArchiverState archiver = ArchiverState.of(session);
+        ArchiveProbe probe = new ArchiveProbe(on, archiver.command());
+        Optional<String> failing = archiver.failing().filter(wal::isReady);
+        boolean mustWake = false;
+        if (failing.isPresent() && archiver.failed() != handledFailures) {
+            handledFailures = archiver.failed();
+            mustWake = handleFailure(session, failing.get(), archiver, probe);
         }
-        if (run.isSuccess() || (!run.isTimedOut() && ArchiveCommand.saysThatItHas(command, run.exitCode()))) {
-            settle(name);
-            return run.isSuccess() ? Optional.empty() : Optional.of(name);
+        withheldAt = withheldAt.filter(count -> !archiver.isLastASegment() || archiver.archived() == count);
+        if (mayOffer && withheldAt.isEmpty()) {
+            mustWake |= offer(archiver, probe);
         }
-        wal.await(on.writer(), name);
-        String problem = "the archive takes other files and not " + name + ", which a primary before this one has"
-                + " left: a recovery from an earlier base backup ends there. It is tried again; PostgreSQL's log says"
-                + " why it fails";
-        on.problems().report(TOPIC, List.of(problem));
-        return Optional.empty();
+        if (mustWake) {
+            new Archiver(on).wake(session);
+        }
+        Set<String> left = new HashSet<>(pending());
+        List.of(refusedAt.keySet(), refusedAgain, retries.keySet(), problems.keySet())
+                .forEach(names -> names.retainAll(left));
+        on.problems().report(TOPIC, problems.values().stream().limit(1).toList());
+        List<String> result = List.copyOf(events);
+        events.clear();
+        return result;
     }
 
-    private void settle(String name) throws IOException {
-        wal.markArchived(on.writer(), name);
-        waiting.remove(name);
+    /** Returns whether the file was taken out of the archiver's queue. */
+    private boolean handleFailure(ServerSession session, String name, ArchiverState archiver, ArchiveProbe probe)
+            throws IOException, SQLException, InterruptedException {
+        Result result = probe.compare(path(name));
+        // The archive itself is failing, and PostgreSQL retries.
+        if (result == Result.ABSENT || (result != Result.PRESENT && !isInherited(name))) {
+            return false;
+        }
+        if (result == Result.PRESENT || !isNeededForRecovery(name)) {
+            wal.archived(on.writer(), name);
+        } else if (result == Result.UNKNOWN) {
+            noteRefusal(session, name, archiver.archived());
+        }
+        if (result != Result.UNKNOWN || withheldAt.isPresent()) {
+            for (String other : pending()) {
+                wal.withhold(on.writer(), other);
+            }
+        }
+        return true;
+    }
+
+    private void noteRefusal(ServerSession session, String name, long archived) throws SQLException {
+        Long before = refusedAt.put(name, archived);
+        if (before != null && before != archived) {
+            refusedAgain.add(name);
+        }
+        if (withheldAt.isEmpty() && !problems.containsKey(name)) {
+            // An idle server would not finish the segment that shows whether the archive works.
+            session.execute(WRITE);
+            session.execute(NEXT_SEGMENT);
+        }
+        withheldAt = Optional.of(archived);
+    }
+
+    /**
+     * Recovery along this server's history reads neither backup history files nor the segment in which a timeline was left. Two promotions from the
+     * same segment produce two different {@code .partial} files of the same name.
+     */
+    private boolean isNeededForRecovery(String name) {
+        return name.endsWith(TimelineHistory.SUFFIX)
+                || (name.matches(WalSegments.NAME) && FormerWal.isWholeIn(own, name, segmentBytes));
+    }
+
+    /** Returns whether the archiver has new work. Files that it has not refused yet go first, since they are more likely to be missing. */
+    private boolean offer(ArchiverState archiver, ArchiveProbe probe) throws IOException, InterruptedException {
+        boolean hasUntried = pending().stream().anyMatch(name -> !refusedAt.containsKey(name));
+        boolean hasOffered = false;
+        for (String name : pending()) {
+            boolean isDue = Optional.ofNullable(retries.get(name))
+                    .map(Deadline::hasPassed)
+                    .orElse(true);
+            if (wal.isReady(name) || !isDue) {
+                continue;
+            }
+            if (refusedAgain.remove(name)) {
+                resolve(name, archiver.command());
+            } else if (!(hasUntried && refusedAt.containsKey(name)) && mayBeMissing(name, probe)) {
+                wal.await(on.writer(), name);
+                hasOffered = true;
+            }
+        }
+        return hasOffered;
+    }
+
+    private boolean mayBeMissing(String name, ArchiveProbe probe) throws IOException, InterruptedException {
+        Result result = probe.compare(path(name));
+        if (result == Result.ABSENT || result == Result.UNKNOWN) {
+            return true;
+        }
+        // Of an earlier timeline's history file only the name matters. The archive may have the real file where this
+        // node has a placeholder.
+        if (result == Result.PRESENT || name.endsWith(TimelineHistory.SUFFIX) || !isNeededForRecovery(name)) {
+            wal.archived(on.writer(), name);
+        } else if (retries.containsKey(name)) {
+            report(
+                    name,
+                    "the archive has a file " + name + " that differs from this WAL segment, probably an interrupted"
+                            + " copy. Recovery from an earlier base backup ends there. Move that file out of the"
+                            + " archive, and the segment is archived again");
+        } else {
+            // The previous primary may be writing it at this moment.
+            retries.put(name, Deadline.in(RETRY));
+        }
+        return false;
+    }
+
+    /** Decides about a file that has failed twice, although the archive accepted a segment after each failure. */
+    private void resolve(String name, String command) throws IOException, InterruptedException {
+        if (ArchiveCommand.tellsWhatItHas(command)) {
+            ProgramRun run = run(command, name);
+            if (run.isSuccess()) {
+                wal.archived(on.writer(), name);
+                return;
+            }
+            if (run.isTimedOut() || !ArchiveCommand.saysThatItHas(command, run.exitCode())) {
+                report(
+                        name,
+                        "could not archive " + name + " of a previous primary, although the archive accepts other"
+                                + " files. " + CONSEQUENCE + "The agent retries; the server log has the cause");
+                return;
+            }
+        }
+        UnconfirmedWal copies = new UnconfirmedWal(on);
+        String refusal = "archive_command refuses " + name + " but accepts other files, probably because the"
+                + " archive has a file of that name. ";
+        if (name.endsWith(TimelineHistory.SUFFIX)) {
+            wal.archived(on.writer(), name);
+            events.add(refusal + "Check that it does");
+        } else if (copies.keep(path(name))) {
+            wal.archived(on.writer(), name);
+            events.add(refusal + "Check that it does; a copy is kept in " + copies.directory());
+        } else {
+            report(
+                    name,
+                    refusal + CONSEQUENCE + "No further copy fits into " + copies.directory()
+                            + ": check that the archive has the files there, then remove them");
+        }
+    }
+
+    /** The archiver does not expose the command's exit code, so the agent runs the command itself. */
+    private ProgramRun run(String command, String name) throws IOException, InterruptedException {
+        try {
+            return on.programs()
+                    .archive(ArchiveCommand.of(command, path(name).toString(), name), Deadline.in(COMMAND_LIMIT));
+        } catch (OperationFailed e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private void report(String name, String problem) {
+        retries.put(name, Deadline.in(RETRY));
+        if (problems.put(name, problem) == null) {
+            events.add(problem);
+        }
+    }
+
+    private Path path(String name) {
+        return on.files().wal().resolve(name);
     }
 }

@@ -5,8 +5,10 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProgramRun;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,7 +16,9 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -31,6 +35,9 @@ public final class LateArchiving {
     /** As PostgreSQL's archiver does after failures. */
     private static final Duration PAUSE = Duration.ofMinutes(1);
 
+    /** A refused file does not hold up the later ones, but so many failures in one pass indicate an outage. */
+    private static final int MAX_FAILURES = 8;
+
     /** With "always" the archiver does it; with "off" nobody wants it. The library is new in 15. */
     private static final String QUESTION =
             "SELECT current_setting('archive_mode') = 'on' AND pg_is_in_recovery(), current_setting('archive_command'),"
@@ -39,6 +46,9 @@ public final class LateArchiving {
     private final ServerContext on;
     private final RescuedWal rescued;
     private Optional<Deadline> pause = Optional.empty();
+
+    /** The timeline of the mark when the pause began. Once the next primary has archived what it inherited, a refusal has an explanation. */
+    private Optional<Timeline> pausedAt = Optional.empty();
 
     public LateArchiving(ServerContext on) {
         this.on = on;
@@ -55,30 +65,38 @@ public final class LateArchiving {
      */
     public List<String> look(ServerSession session)
             throws IOException, SQLException, OperationFailed, InterruptedException {
+        new UnconfirmedWal(on).report();
         List<Waiting> waiting = waiting(session);
         if (waiting.isEmpty()) {
             on.problems().report(TOPIC, List.of());
             return List.of();
         }
-        if (pause.filter(each -> !each.hasPassed()).isPresent()) {
+        Optional<Timeline> marked = new ArchiveMark(on).read().map(WalPosition::timeline);
+        if (pause.filter(each -> !each.hasPassed()).isPresent() && marked.equals(pausedAt)) {
             return List.of();
         }
         Deadline deadline = Deadline.in(LIMIT);
         int done = 0;
+        Map<Waiting, String> obstacles = new LinkedHashMap<>();
         for (Waiting file : waiting) {
             // Meanwhile it may have become primary, and has an archiver again.
-            if (deadline.hasPassed() || !isWanted(session, file.isRescued())) {
+            if (deadline.hasPassed() || obstacles.size() >= MAX_FAILURES || !isWanted(session, file.isRescued())) {
                 break;
             }
             Optional<String> obstacle = archive(session, file, deadline);
-            if (obstacle.isPresent()) {
-                pause = Optional.of(Deadline.in(PAUSE));
-                on.problems().report(TOPIC, List.of(problem(waiting.size() - done, file, obstacle.get())));
-                return told(done);
-            }
-            done++;
+            obstacle.ifPresent(reason -> obstacles.put(file, reason));
+            done += obstacle.isEmpty() ? 1 : 0;
         }
-        on.problems().report(TOPIC, List.of());
+        int left = waiting.size() - done;
+        pause = obstacles.isEmpty() ? Optional.empty() : Optional.of(Deadline.in(PAUSE));
+        pausedAt = marked;
+        on.problems()
+                .report(
+                        TOPIC,
+                        obstacles.entrySet().stream()
+                                .limit(1)
+                                .map(first -> problem(left, first.getKey(), first.getValue()))
+                                .toList());
         return told(done);
     }
 
@@ -119,7 +137,7 @@ public final class LateArchiving {
         String name = file.name();
         Path path = file.directory().resolve(name);
         ProgramRun run = on.programs().archive(ArchiveCommand.of(command, path.toString(), name), deadline);
-        if (!run.isSuccess() && (run.isTimedOut() || !isNeedless(session, name, command, run.exitCode()))) {
+        if (!run.isSuccess() && (run.isTimedOut() || !isNeedless(session, path, command, run.exitCode()))) {
             return Optional.of("archive_command "
                     + (run.isTimedOut() ? "does not end with " : "ends with code " + run.exitCode() + " for ") + name);
         }
@@ -128,25 +146,34 @@ public final class LateArchiving {
             Files.delete(path);
             segments.forget(name);
         } else {
-            segments.archived(name);
+            segments.archived(on.writer(), name);
         }
         return Optional.empty();
     }
 
     /** Of a file for which the command has failed. */
-    private boolean isNeedless(ServerSession session, String name, String command, int exitCode)
-            throws IOException, SQLException {
-        if (name.endsWith(PartialFile.SUFFIX)) {
-            return true;
+    private boolean isNeedless(ServerSession session, Path file, String command, int exitCode)
+            throws IOException, SQLException, InterruptedException {
+        String name = String.valueOf(file.getFileName());
+        boolean isSegment = name.matches(WalSegments.NAME);
+        Result result = new ArchiveProbe(on, command).compare(file);
+        // Recovery reads neither partial segments nor backup history files.
+        if (!isSegment && !name.endsWith(TimelineHistory.SUFFIX)) {
+            return result != Result.ABSENT;
         }
-        return ArchiveCommand.tellsWhatItHas(command)
-                ? ArchiveCommand.saysThatItHas(command, exitCode)
-                : hasBeenSeenTo(session, name);
+        if (ArchiveCommand.tellsWhatItHas(command)) {
+            return ArchiveCommand.saysThatItHas(command, exitCode);
+        }
+        if (result != Result.UNKNOWN) {
+            return result == Result.PRESENT || (result == Result.DIFFERENT && !isSegment);
+        }
+        // The mark also passes over a gap, which this segment might close.
+        return hasBeenSeenTo(session, name) && (!isSegment || new UnconfirmedWal(on).keep(file));
     }
 
     /** The primary after this one has, and many an archive refuses a file that it has. */
     private boolean hasBeenSeenTo(ServerSession session, String name) throws IOException, SQLException {
-        Optional<WalPosition> mark = new ArchiveMark(on.files().archiveMark(), on.writer()).read();
+        Optional<WalPosition> mark = new ArchiveMark(on).read();
         Optional<TimelineHistory> own = on.history().newest();
         if (mark.isEmpty() || own.isEmpty()) {
             return false;
@@ -155,15 +182,16 @@ public final class LateArchiving {
             return !TimelineHistory.timeline(name).isAfter(mark.get().timeline());
         }
         long bytes = WalSegments.bytes(session);
-        return name.matches(WalSegments.NAME)
-                && FormerWal.isWholeIn(own.get(), name, bytes)
+        boolean isOfMarkedTimeline =
+                WalSegments.timeline(name).equals(mark.get().timeline());
+        return (isOfMarkedTimeline || FormerWal.isWholeIn(own.get(), name, bytes))
                 && mark.get().lsn().isAfter(WalSegments.start(name, bytes));
     }
 
     private static String problem(int count, Waiting first, String obstacle) {
-        return "what this node had not archived when it was primary is in no archive (files: " + count
+        return "could not archive the WAL that is left from when this node was primary (files: " + count
                 + ", the first is "
-                + first.name() + "), and a recovery from an earlier base backup ends there: " + obstacle
+                + first.name() + "), so recovery from an earlier base backup may end there: " + obstacle
                 + "; it is tried again every minute, and "
                 + (first.isRescued()
                         ? "the files wait in " + first.directory()

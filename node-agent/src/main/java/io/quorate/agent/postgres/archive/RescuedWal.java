@@ -92,6 +92,9 @@ public final class RescuedWal {
                     if (!wal.isThere(name) && isWhole(held.resolve(name))) {
                         new WalSegments(place.get()).await(on.writer(), name);
                         on.writer().rename(held.resolve(name), place.get().resolve(name));
+                    } else if (wal.isThere(name) && isWhole(on.files().wal().resolve(name))) {
+                        // pg_rewind keeps the segments since the last common checkpoint, but not their status files.
+                        wal.await(on.writer(), name);
                     }
                 }
             }

@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.consensus.model.WalPosition;
@@ -44,9 +45,13 @@ public final class ServerStop {
 
     /** Ends it in order, or else the hard way: its next start then recovers. Does nothing when it is down already. */
     public void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        if (on.processes().all().isEmpty()) {
-            return;
+        if (!on.processes().all().isEmpty()) {
+            stop(deadline);
         }
+        FinalArchiveMark.record(on);
+    }
+
+    private void stop(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         try {
             awaitShutdown(deadline);
             new LastArchiving(on).await(mayContinue);

@@ -20,6 +20,7 @@ import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.UnfinishedRejoin;
+import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.lifecycle.ClientAdmission;
@@ -184,6 +185,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             endLeftOverOnce(limit);
             boolean mayBeRecorded = isHolder; // before the identifier: belongTo writes them the other way round
             UpgradePlaces.settleAll(on, own.clusters(), mayBeRecorded);
+            FinalArchiveMark.record(on);
             return new ServerStart(on).run(limit);
         });
     }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.local;
 
+import io.quorate.agent.postgres.ArchiveReports;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.archive.ArchiveSuccession;
@@ -34,14 +35,29 @@ public final class ServerArchive {
         return succession.mark();
     }
 
+    /** Reads the mark again, because a stop of the server may have advanced it. */
+    public void refreshMark() throws IOException {
+        succession.refreshMark();
+    }
+
+    /** Ends the work of a primary when another node has been promoted. */
+    public void standBy() {
+        succession.disinherit();
+    }
+
     /** The primary says so of the archive. */
     public void heard(WalPosition whole) throws IOException {
         succession.heard(whole);
     }
 
-    /** Whether the next {@link #look} should not wait for its time. Asks no server. */
-    public boolean isLookDue() {
-        return succession.isHandOverDue();
+    /** Whether the next look should not wait for its time. Asks no server. */
+    public boolean isLookDue() throws IOException {
+        return succession.isLookDue();
+    }
+
+    /** Does the same as {@link #look(List, ArchiveReports, Duration)} when no other node reports. */
+    List<String> look(List<Promotion> promotions, Duration limit) throws IOException {
+        return look(promotions, ArchiveReports.NONE, limit);
     }
 
     /**
@@ -51,18 +67,19 @@ public final class ServerArchive {
      * @return what was done, as sentences
      * @throws IOException when it cannot be seen to now; to be tried again
      */
-    public List<String> look(List<Promotion> promotions, Duration limit) throws IOException {
+    public List<String> look(List<Promotion> promotions, ArchiveReports reports, Duration limit) throws IOException {
         try (ServerSession session = on.sessions().open(Deadline.in(limit))) {
-            return look(session, promotions);
+            return look(session, promotions, reports);
         } catch (SQLException refused) {
             // Whoever looks at the server tells that.
             return List.of();
         }
     }
 
-    private List<String> look(ServerSession session, List<Promotion> promotions) throws IOException {
+    private List<String> look(ServerSession session, List<Promotion> promotions, ArchiveReports reports)
+            throws IOException {
         try {
-            List<String> done = succession.look(session, promotions);
+            List<String> done = succession.look(session, promotions, reports);
             done.forEach(what ->
                     LOG.atInfo().addKeyValue("node", on.settings().node()).log(what));
             return done;

@@ -66,7 +66,7 @@ public final class RewindProgram {
         on.rejoin().reached(Boundary.PROGRAM_ENDED);
         on.fence().restore();
         new RescuedWal(on).keepRemoved();
-        wal.stillUnarchived(unarchived);
+        wal.stillUnarchived(on.writer(), unarchived);
         on.rejoin().reached(Boundary.FENCE_RESTORED);
         new ManagedFiles(on).cleanAutoConfig(on.files().data());
         return new Outcome(run, hasBegunChanges.get() || !run.isReadToEnd());

@@ -64,8 +64,12 @@ class WalSegmentsTest {
             Files.move(status.resolve(name + ".ready"), status.resolve(name + ".done"));
         }
         Files.delete(directory.resolve("000000020000000000000005"));
-        segments.stillUnarchived(left);
+        String ofSource = "000000040000000000000006";
+        Files.createFile(directory.resolve(ofSource));
+        Files.createFile(status.resolve(ofSource + ".ready"));
+        segments.stillUnarchived(DurableFiles.ownedBy(FileOwner.of(directory)), left);
 
+        assertThat(segments.isArchived(ofSource)).isTrue();
         assertThat(segments.unarchived()).isEqualTo(left.subList(0, 2));
     }
 }

@@ -51,6 +51,14 @@ class FormerWalTest {
     }
 
     @Test
+    void a_missing_segment_is_found_after_the_first_one_too() {
+        assertThat(from("0/4000000", segment(3, 4), segment(3, 6)).missingFrom())
+                .contains(Lsn.parse("0/5000000"));
+        assertThat(from("0/4000000", segment(3, 4), segment(3, 5)).missingFrom())
+                .contains(Lsn.parse("0/6000000"));
+    }
+
+    @Test
     void nothing_is_missing_where_the_archive_reaches_as_far_as_the_own_timeline() {
         assertThat(from("0/7000000", segment(6, 7))).isEqualTo(FormerWal.NONE);
     }

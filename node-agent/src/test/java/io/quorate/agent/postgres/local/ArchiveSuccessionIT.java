@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.postgres.ArchiveReports;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.access.HistoryFiles;
 import io.quorate.agent.postgres.access.WalSegments;
@@ -36,7 +37,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ArchiveSuccessionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
+    /** The command of the PostgreSQL manual. */
+    private static final String REFUSING = "test ! -f %1$s/%%f && cp %%p %1$s/%%f";
+
+    /** The same in a form that the agent does not recognise. It logs every call. */
+    private static final String OPAQUE = "echo %%f >>%1$s/calls; " + REFUSING;
+
     private final List<Promotion> promotions = new ArrayList<>();
+    private final List<String> events = new ArrayList<>();
+    private ArchiveReports reports = ArchiveReports.NONE;
     private TestServers servers;
     private TestServer a;
     private TestServer b;
@@ -85,6 +94,127 @@ class ArchiveSuccessionIT {
 
         assertThat(files(archive)).contains("00000002.history", "00000003.history", "00000004.history");
         assertThat(restoredRows()).containsExactly("3000");
+    }
+
+    @Test
+    void no_file_is_offered_twice_after_a_switchover_or_a_restart_in_place() throws Exception {
+        serveAndBackUp(OPAQUE);
+        ServerArchive former = a.server().upkeep().archive();
+        awaitBeside(former, () -> former.mark().isPresent());
+        ServerArchive fed = b.server().upkeep().archive();
+        fed.heard(former.mark().orElseThrow());
+        writeSegments(a);
+        a.done(a.server().stopFast(LIMIT));
+        promote(b, 3);
+
+        reports = new ArchiveReports(List.of(), true);
+        awaitArchivedBeside(fed, writeSegments(b).get(2));
+        assertThat(isWholeIn(3, fed))
+                .as("before the previous primary has reported")
+                .isFalse();
+        former.refreshMark();
+        reports = new ArchiveReports(former.mark().stream().toList(), true);
+        awaitBeside(fed, () -> isWholeIn(3, fed));
+
+        reports = ArchiveReports.NONE;
+        b.done(b.server().stopFast(LIMIT));
+        b.done(b.server().startFenced(LIMIT));
+        promote(b, 4);
+        String last = writeSegments(b).get(2);
+        awaitBeside(fed, () -> isWholeIn(4, fed) && isIdle(b) && files(archive).contains(last));
+
+        assertThat(Files.readAllLines(archive.resolve("calls"))).doesNotHaveDuplicates();
+        assertThat(events).isEmpty();
+        assertThat(restoredRowsOf(b)).containsExactly("1012");
+    }
+
+    @Test
+    void after_a_failover_the_archiver_is_offered_only_what_the_archive_lacks() throws Exception {
+        WalPosition whole = serveAndBackUp(REFUSING);
+        loseWithWalThatIsNotArchived();
+        Files.writeString(archive.resolve("00000003.history"), "2\t0/5000000\tno recovery target specified\n");
+        promote(b, 5);
+        ServerArchive fed = b.server().upkeep().archive();
+        fed.heard(whole);
+
+        String last = writeSegments(b).get(2);
+        awaitBeside(fed, () -> isWholeIn(5, fed) && isIdle(b) && files(archive).contains(last));
+
+        assertThat(b.query("SELECT failed_count::text FROM pg_stat_archiver")).containsExactly("0");
+        assertThat(restoredRowsOf(b)).containsExactly("2004");
+    }
+
+    @Tag("slow")
+    @Test
+    void a_segment_that_an_unknown_command_refuses_is_kept_and_newer_ones_go_first() throws Exception {
+        WalPosition whole = serveAndBackUp(OPAQUE);
+        loseWithWalThatIsNotArchived();
+        String duplicate = WalSegments.name(whole.timeline(), whole.lsn(), 16 << 20);
+        promote(b, 5);
+        ServerArchive fed = b.server().upkeep().archive();
+        fed.heard(whole);
+
+        awaitBeside(fed, () -> isWholeIn(5, fed) && isIdle(b));
+
+        List<String> calls = Files.readAllLines(archive.resolve("calls"));
+        assertThat(calls.subList(0, calls.lastIndexOf(duplicate))).anyMatch(name -> name.matches("00000005.{16}"));
+        assertThat(b.settings().state().resolve("unconfirmed/" + duplicate))
+                .hasSameBinaryContentAs(archive.resolve(duplicate));
+        assertThat(events).anyMatch(event -> event.contains(duplicate) && event.contains("a copy is kept"));
+        assertThat(restoredRows()).containsExactly("2000");
+    }
+
+    /** The new primary lacks a segment after its mark, as after a clone. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_gap_is_reported_only_if_the_archive_lacks_the_segment(boolean isInArchive) throws Exception {
+        assertGapReport(serveAndBackUp(REFUSING), isInArchive);
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_gap_is_reported_only_if_pgbackrest_lacks_the_segment(boolean isInArchive) throws Exception {
+        String tool = "pgbackrest --stanza=t --repo1-path=" + archive + " --lock-path=" + archive + "/lock"
+                + " --log-level-file=off --pg1-path=\"${PGDATA:-$(pwd -P)}\"";
+        archiveBy(a, tool + " archive-push \"%%p\"");
+        archiveBy(b, tool + " archive-push \"%%p\"");
+        servers.initialise(a);
+        a.done(a.server().startFenced(LIMIT));
+        promote(a, 2);
+        a.execute("COPY (SELECT WHERE false) TO PROGRAM '" + tool + " --no-online stanza-create'");
+        servers.makeStandby(b, a);
+
+        assertGapReport(backUp(), isInArchive);
+    }
+
+    private void assertGapReport(WalPosition whole, boolean isInArchive) throws Exception {
+        String second = writeSegments(a).get(1);
+        a.execute("CHECKPOINT");
+        awaitReplayed();
+        b.execute("CHECKPOINT");
+        awaitArchivedSegment();
+        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        promote(b, 3);
+        Files.deleteIfExists(b.dataFile("pg_wal/" + second));
+        if (!isInArchive) {
+            try (Stream<Path> all = Files.walk(archive)) {
+                Files.delete(
+                        all.filter(file -> String.valueOf(file.getFileName()).startsWith(second))
+                                .findAny()
+                                .orElseThrow());
+            }
+        }
+        ServerArchive fed = b.server().upkeep().archive();
+        fed.heard(whole);
+
+        awaitBeside(fed, () -> isWholeIn(3, fed));
+
+        assertThat(events.stream().filter(event -> event.contains("WAL from")))
+                .hasSize(isInArchive ? 0 : 1)
+                .allMatch(event -> event.contains("segment " + second + " is missing"));
+        assertThat(Files.exists(b.settings().state().resolve("archive_gap.txt")))
+                .isEqualTo(!isInArchive);
     }
 
     /** How far a promotion has come when its node is lost. */
@@ -164,26 +294,29 @@ class ArchiveSuccessionIT {
     }
 
     /** As cp leaves it when its host is lost, or when the agent ends it after a minute. */
+    @Tag("slow")
     @Test
     void half_a_file_is_not_taken_for_archived() throws Exception {
         WalPosition whole = serveAndBackUp("test ! -e %1$s/%%f && cp %%p %1$s/%%f");
         loseWithWalThatIsNotArchived();
         Path half = archive.resolve(unarchivedOf(a).get(0));
-        Files.write(half, new byte[1 << 20]);
+        DurableFiles.ownedBy(FileOwner.of(archive)).write(half, new byte[1 << 20]);
         promote(b, 5);
         ServerArchive fed = b.server().upkeep().archive();
         fed.heard(whole);
         awaitOwnHistory();
 
-        List<String> told = look(fed);
-        told.addAll(look(fed));
+        String newer = writeSegments(b).get(2);
 
-        assertThat(isWholeIn(5, fed)
-                        && Files.size(half) == 1 << 20
-                        && b.server().problems().isEmpty())
-                .as(() ->
-                        "the archive is taken for whole, " + fed.mark() + ", with half of " + half + "; told: " + told)
-                .isFalse();
+        awaitBeside(
+                fed,
+                () -> files(archive).contains(newer)
+                        && b.server().problems().toString().contains(half.getFileName() + " that differs"));
+        assertThat(isWholeIn(5, fed)).as("the archive is taken for whole").isFalse();
+
+        Files.delete(half);
+        awaitBeside(fed, () -> isWholeIn(5, fed) && isIdle(b));
+        assertThat(restoredRowsOf(b)).containsExactly("2004");
     }
 
     /** WAL-G never replaces a history file by another text, and PostgreSQL's manual advises the same for every file. */
@@ -387,7 +520,9 @@ class ArchiveSuccessionIT {
 
     private List<String> look(ServerArchive fed) {
         try {
-            return new ArrayList<>(fed.look(promotions, LIMIT));
+            List<String> told = new ArrayList<>(fed.look(promotions, reports, LIMIT));
+            events.addAll(told);
+            return told;
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -465,6 +600,13 @@ class ArchiveSuccessionIT {
                 () -> b.query("SELECT (pg_last_wal_replay_lsn() >= '" + end + "')::text")
                         .contains("true"),
                 () -> "b has all of it");
+    }
+
+    /** Finishes the primary's current segment, and restores when that is archived. */
+    private List<String> restoredRowsOf(TestServer primary) throws IOException {
+        primary.execute("SELECT pg_switch_wal()");
+        servers.await(() -> isIdle(primary), () -> "everything is archived: " + files(archive));
+        return restoredRows();
     }
 
     /** As the manual of PostgreSQL says, once the copy is one as any other. */

@@ -3,6 +3,11 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.FileOwner;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,12 +70,27 @@ class LateArchivingIT {
     }
 
     @Test
+    void a_file_that_the_archive_has_already_is_no_problem_and_holds_up_no_other() throws Exception {
+        TestServers.makeDirectory(archive);
+        String duplicate = left.get(1);
+        DurableFiles.ownedBy(FileOwner.of(archive)).copy(a.dataFile("pg_wal/" + duplicate), archive.resolve(duplicate));
+
+        assertThat(look()).singleElement().asString().contains("files: " + left.size());
+
+        assertThat(left).allSatisfy(name -> assertThat(archive.resolve(name)).exists());
+        assertThat(a.server().problems()).noneMatch(problem -> problem.contains("archive"));
+    }
+
+    @Test
     void while_the_archive_refuses_it_that_is_told() throws Exception {
+        // A mark beyond the files does not prove that the archive has them: it also passes over a gap.
+        a.server().upkeep().archive().heard(new WalPosition(new Timeline(2), Lsn.parse("0/9000000")));
+
         assertThat(look()).isEmpty();
 
         assertThat(a.server().problems())
                 .anySatisfy(problem -> assertThat(problem)
-                        .contains("is in no archive", "the first is 00000002.history", "ends with code 1"));
+                        .contains("could not archive", "the first is 00000002.history", "ends with code 1"));
         assertThat(wal().unarchived()).isEqualTo(left);
     }
 }

@@ -1,0 +1,100 @@
+package io.quorate.agent.postgres.archive;
+
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.ProgramRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Checks whether the archive has a file, if the form of {@code archive_command} shows how to. The exit code of a command that refuses an existing
+ * file does not distinguish that from an outage. The checks only read the archive, and run as PostgreSQL's user.
+ */
+final class ArchiveProbe {
+    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final int ABSENT = 10;
+    private static final int DIFFERENT = 11;
+
+    /** The exit code of {@code pgbackrest archive-get} for a file that the repository does not have. */
+    private static final int NOT_IN_REPOSITORY = 1;
+
+    enum Result {
+        PRESENT,
+        ABSENT,
+        /** The archive has a file of that name with other content, such as an interrupted copy. */
+        DIFFERENT,
+        UNKNOWN
+    }
+
+    private final ServerContext on;
+    private final String command;
+
+    /** @param command empty if an archive library is in use */
+    ArchiveProbe(ServerContext on, String command) {
+        this.on = on;
+        this.command = command;
+    }
+
+    /** Compares a local file with the file of the same name in an archive directory. */
+    Result compare(Path file) throws IOException, InterruptedException {
+        Optional<String> destination = ArchiveCommand.destination(command, String.valueOf(file.getFileName()));
+        if (destination.isEmpty()) {
+            return Result.UNKNOWN;
+        }
+        ProgramRun run = run("ours=" + quoted(file) + "; theirs=" + destination.get() + "\n"
+                + "test -e \"$theirs\" || exit " + ABSENT + "\n"
+                + "cmp -s \"$ours\" \"$theirs\" && exit 0\n"
+                + "test $? = 1 || exit 1\n"
+                + "gzip -t <\"$theirs\" && gzip -dc <\"$theirs\" | cmp -s \"$ours\" - && exit 0\n"
+                + "exit " + DIFFERENT);
+        return result(run, ABSENT);
+    }
+
+    /** Looks for a segment that this node does not have. */
+    Result find(String name, long segmentBytes) throws IOException, InterruptedException {
+        Optional<String> destination = ArchiveCommand.destination(command, name);
+        if (destination.isPresent()) {
+            ProgramRun run = run("theirs=" + destination.get() + "\n"
+                    + "test -e \"$theirs\" || exit " + ABSENT + "\n"
+                    + "size=$(wc -c <\"$theirs\") || exit 1\n"
+                    + "test \"$size\" -eq " + segmentBytes + " || gzip -t <\"$theirs\" || exit " + DIFFERENT);
+            return result(run, ABSENT);
+        }
+        Path copy = on.files().state().resolve("archive_probe");
+        Optional<String> fetch = ArchiveCommand.fetch(command, name, quoted(copy));
+        if (fetch.isEmpty()) {
+            return Result.UNKNOWN;
+        }
+        try {
+            return result(run(fetch.get()), NOT_IN_REPOSITORY);
+        } finally {
+            Files.deleteIfExists(copy);
+        }
+    }
+
+    private static Result result(ProgramRun run, int codeIfAbsent) {
+        if (run.isSuccess()) {
+            return Result.PRESENT;
+        }
+        if (!run.isTimedOut() && run.exitCode() == codeIfAbsent) {
+            return Result.ABSENT;
+        }
+        return !run.isTimedOut() && run.exitCode() == DIFFERENT ? Result.DIFFERENT : Result.UNKNOWN;
+    }
+
+    private ProgramRun run(String script) throws IOException, InterruptedException {
+        try {
+            return on.programs().archive(script, Deadline.in(LIMIT));
+        } catch (OperationFailed e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static String quoted(Path path) {
+        return "'" + path.toString().replace("'", "'\\''") + "'";
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.agent.postgres.archive;
+
+import io.quorate.agent.postgres.access.DataDirectoryLook;
+import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records what a primary has archived until it stopped or crashed, so that the next primary does not offer those segments again. Every clean
+ * shutdown finishes and archives one more segment.
+ *
+ * <p>A {@code .done} file proves that a segment is archived only on the server that wrote the segment, and only until that server has been a
+ * standby, or has been rewound or cloned: streaming and copying create such files too. So this runs between the stop and the next start.
+ */
+public final class FinalArchiveMark {
+    private static final Logger LOG = LoggerFactory.getLogger(FinalArchiveMark.class);
+
+    private FinalArchiveMark() {}
+
+    /** Does nothing unless the server last ran as a primary. A failure only leaves the mark where it is. */
+    public static void record(ServerContext on) {
+        try {
+            ArchiveMark mark = new ArchiveMark(on);
+            Optional<WalPosition> last = mark.read();
+            if (last.isEmpty() || !isWriterOf(on, last.get())) {
+                return;
+            }
+            WalSegments wal = new WalSegments(on.files().wal());
+            Optional<String> any = wal.names().stream().max(String::compareTo);
+            long segmentBytes = any.isEmpty() ? 0 : Files.size(on.files().wal().resolve(any.get()));
+            if (Long.bitCount(segmentBytes) == 1) {
+                mark.recordFinal(wal.firstUnarchivedFrom(last.get(), segmentBytes));
+            }
+        } catch (IOException | IllegalArgumentException e) {
+            LOG.atWarn()
+                    .addKeyValue("node", on.settings().node())
+                    .addKeyValue("reason", e.toString())
+                    .log("could not record the last archived WAL segment: the next primary may archive it again");
+        }
+    }
+
+    private static boolean isWriterOf(ServerContext on, WalPosition position) throws IOException {
+        return !on.rejoin().isUnderWay()
+                && Files.notExists(on.files().data().resolve("backup_label"))
+                && Files.exists(on.files().control())
+                && DataDirectoryLook.lastRanAsPrimary(
+                        Files.readAllBytes(on.files().control()))
+                && on.history().newest().map(TimelineHistory::timeline).equals(Optional.of(position.timeline()));
+    }
+}

@@ -1,0 +1,59 @@
+package io.quorate.agent.postgres.archive;
+
+import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.config.ServerContext;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Keeps copies of segments that {@code archive_command} refuses and that the archive probably has. Only the operator can confirm that, so the agent
+ * never removes a copy. PostgreSQL may then recycle the original without any WAL being lost.
+ */
+final class UnconfirmedWal {
+    private static final String TOPIC = "unconfirmed WAL";
+
+    /** Limits the disk space. Further segments remain unarchived, which is reported as a problem. */
+    private static final int MAX_SEGMENTS = 16;
+
+    private final ServerContext on;
+    private final Path directory;
+
+    UnconfirmedWal(ServerContext on) {
+        this.on = on;
+        this.directory = on.files().state().resolve("unconfirmed");
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /** Returns false if the limit is reached or disk space is short. */
+    boolean keep(Path segment) throws IOException {
+        on.writer().makeDirectory(directory);
+        long free =
+                directory.toFile().getUsableSpace() - on.settings().reserved().bytes();
+        if (count() >= MAX_SEGMENTS || free < 2 * Files.size(segment)) {
+            return false;
+        }
+        Path part = directory.resolve("part");
+        Files.deleteIfExists(part);
+        on.writer().copy(segment, part);
+        on.writer().rename(part, directory.resolve(String.valueOf(segment.getFileName())));
+        report();
+        return true;
+    }
+
+    /** Shows a note in {@code clusterctl status} until the operator has removed the copies. */
+    void report() throws IOException {
+        int count = count();
+        String note = directory + " holds copies of WAL segments that archive_command refused (segments: " + count
+                + "). Check that the archive has them, then remove the directory";
+        on.problems().note(TOPIC, count == 0 ? List.of() : List.of(note));
+    }
+
+    private int count() throws IOException {
+        return Files.exists(directory) ? new WalSegments(directory).names().size() : 0;
+    }
+}
