@@ -7,6 +7,7 @@ import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.StepOptions;
+import io.quorate.client.cli.invocation.TimeOfDay;
 import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.RestartText;
 import io.quorate.client.render.RetainedText;
@@ -15,7 +16,6 @@ import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
@@ -78,8 +78,7 @@ final class RestoreUndo {
 
     private ExitCode confirm(ClusterClient client, ClusterStatus status, UpgradeProgress checked, boolean mustAsk) {
         RetainedData data = checked.getReturnsTo();
-        RetainedText text = new RetainedText(
-                status.getPrimary(), data, ms -> Instant.ofEpochMilli(ms).toString());
+        RetainedText text = new RetainedText(status.getPrimary(), data, TimeOfDay.clock(true));
         String consequences = text.consequences() + warnings(checked);
         if (steps.isDryRun()) {
             invocation.result(

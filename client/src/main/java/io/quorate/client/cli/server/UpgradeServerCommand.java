@@ -7,6 +7,7 @@ import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.StepOptions;
+import io.quorate.client.cli.invocation.TimeOfDay;
 import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.RestartText;
 import io.quorate.client.render.UpgradeText;
@@ -17,7 +18,6 @@ import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -132,12 +132,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     }
 
     private UpgradeText text(ClusterStatus status, UpgradeReport report) {
-        return new UpgradeText(
-                release,
-                isBack,
-                status.getPrimary(),
-                report,
-                ms -> Instant.ofEpochMilli(ms).toString());
+        return new UpgradeText(release, isBack, status.getPrimary(), report, TimeOfDay.clock(true));
     }
 
     /** Returns the answer of each node with a PostgreSQL, by name. */

@@ -77,7 +77,7 @@ final class UpgradeProgramCheck {
         String old = oldInstallation();
         ifAny(
                 texts.keySet().stream()
-                        .filter(name -> texts.get(name).contains(old))
+                        .filter(name -> texts.getOrDefault(name, "").contains(old))
                         .toList(),
                 names -> found.warning(
                         "these settings, or the scripts that they run, name the installation of PostgreSQL " + present
