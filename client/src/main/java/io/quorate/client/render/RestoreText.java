@@ -2,17 +2,17 @@ package io.quorate.client.render;
 
 import io.quorate.proto.v1.RestoreReport;
 import java.io.IOException;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 
 /**
  * Renders the plan or the result of {@code clusterctl restore}.
  *
  * @param report without any field if the agent is of an earlier version
+ * @param clock formats microseconds since 1970
  */
-public record RestoreText(RestoreReport report, List<String> warnings) {
+public record RestoreText(RestoreReport report, List<String> warnings, LongFunction<String> clock) {
     private static final long LONGEST_IN_SECONDS_MS = 120_000;
 
     public RestoreText {
@@ -90,7 +90,7 @@ public record RestoreText(RestoreReport report, List<String> warnings) {
         return report.hasLastCommitAtUs() ? Optional.of(time(report.getLastCommitAtUs())) : Optional.empty();
     }
 
-    private static String time(long microseconds) {
-        return Instant.EPOCH.plus(microseconds, ChronoUnit.MICROS).toString();
+    private String time(long microseconds) {
+        return clock.apply(microseconds);
     }
 }

@@ -13,7 +13,9 @@ import io.quorate.client.view.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.UpgradeProgress;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -178,7 +180,7 @@ public final class RestoreCommand implements Callable<Integer> {
             RestoreTarget wanted,
             boolean mustAsk) {
         return invocation.report(check, possible -> {
-            RestoreText plan = new RestoreText(possible.getRestore(), possible.getWarningsList());
+            RestoreText plan = new RestoreText(possible.getRestore(), possible.getWarningsList(), RestoreCommand::time);
             if (steps.isDryRun()) {
                 invocation.result(
                         () -> plan.json("possible", 0),
@@ -212,7 +214,8 @@ public final class RestoreCommand implements Callable<Integer> {
                             last.getRestore(),
                             Stream.concat(announced.stream(), last.getWarningsList().stream())
                                     .distinct()
-                                    .toList());
+                                    .toList(),
+                            RestoreCommand::time);
                     invocation.result(
                             () -> text.json("restored", elapsed),
                             () -> RestartText.progress(elapsed, "restored", status.getPrimary() + " takes writes")
@@ -221,6 +224,10 @@ public final class RestoreCommand implements Callable<Integer> {
                                     + "The data of before are kept beside the restored ones: 'clusterctl restore --undo' returns to them.\n");
                     return ExitCode.OK;
                 });
+    }
+
+    private static String time(long microseconds) {
+        return Instant.EPOCH.plus(microseconds, ChronoUnit.MICROS).toString();
     }
 
     private void tell(UpgradeProgress progress, Timeouts since) {

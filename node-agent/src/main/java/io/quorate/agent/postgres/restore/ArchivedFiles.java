@@ -115,22 +115,15 @@ final class ArchivedFiles implements AutoCloseable {
     }
 
     private void listArchive(List<Long> systems) throws IOException, OperationFailed, InterruptedException {
-        Path listing = work.resolve("listing");
-        List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", "exec \"$@\" >\"$0\"", listing.toString()));
-        command.addAll(pgBackRest("repo-ls", "--repo=1", "--recurse", "archive/" + plan.stanza()));
-        ProgramRun run = on.programs().other(command, deadline, line -> {});
-        if (!run.isSuccess()) {
-            throw new OperationFailed("could not list the WAL archive: pgbackrest " + run.summary());
-        }
-        try (Stream<String> lines = Files.lines(listing)) {
-            lines.map(ARCHIVED::matcher).filter(Matcher::matches).forEach(file -> {
-                int index = Integer.parseInt(file.group(2)) - 1;
-                if (index >= 0 && index < systems.size() && systems.get(index) == system) {
-                    version = Integer.parseInt(file.group(1));
-                    names.add(file.group(3) == null ? file.group(4) : file.group(3));
-                }
-            });
-        }
+        RepositoryListing.Visitor visitor = (path, bytes, modified) -> {
+            Matcher file = ARCHIVED.matcher(path);
+            int index = file.matches() ? Integer.parseInt(file.group(2)) - 1 : -1;
+            if (index >= 0 && index < systems.size() && systems.get(index) == system) {
+                version = Integer.parseInt(file.group(1));
+                names.add(file.group(3) == null ? file.group(4) : file.group(3));
+            }
+        };
+        new PgBackRest(on, plan).list("archive/" + plan.stanza(), visitor, deadline);
     }
 
     /** Returns the names of the segments and history files, sorted by timeline and then by location. */
@@ -152,8 +145,10 @@ final class ArchivedFiles implements AutoCloseable {
             if (cached.size() == CACHED_FILES) {
                 Files.deleteIfExists(cached.removeFirst());
             }
-            List<String> command =
-                    pgBackRest("archive-get", "--pg1-path=" + identity(), "--no-archive-async", name, copy.toString());
+            List<String> command = new ArrayList<>(List.of(PgBackRest.PROGRAM, "archive-get"));
+            command.addAll(plan.whereabouts());
+            command.addAll(List.of("--log-level-console=off", "--log-level-stderr=warn", "--no-archive-async"));
+            command.addAll(List.of("--pg1-path=" + identity(), name, copy.toString()));
             ProgramRun run = on.programs().other(command, deadline, line -> {});
             if (!run.isSuccess()) {
                 throw new OperationFailed(name + " cannot be read from the archive: pgbackrest " + run.summary());
@@ -182,14 +177,6 @@ final class ArchivedFiles implements AutoCloseable {
                     .writeForThisRun(empty.control(), NewIdentity.changed(Files.readAllBytes(empty.control()), system));
         }
         return empty.data();
-    }
-
-    private List<String> pgBackRest(String command, String... arguments) {
-        List<String> all = new ArrayList<>(List.of(PgBackRest.PROGRAM, command));
-        all.addAll(plan.whereabouts());
-        all.addAll(List.of("--log-level-console=off", "--log-level-stderr=warn"));
-        all.addAll(List.of(arguments));
-        return all;
     }
 
     @Override

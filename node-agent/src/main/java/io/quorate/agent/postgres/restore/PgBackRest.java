@@ -131,7 +131,8 @@ public final class PgBackRest {
         list("archive/" + plan.stanza() + "/" + id, visitor, deadline);
     }
 
-    private void list(String directory, RepositoryListing.Visitor visitor, Deadline deadline)
+    /** Lists a directory of the repository recursively. */
+    void list(String directory, RepositoryListing.Visitor visitor, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Path unused = query(
                 "repo-ls",

@@ -181,7 +181,7 @@ final class RecoveryPlanner {
             cause = "a restore started timeline " + lineage.timelineBefore(resumption.end()) + " at "
                     + resumption.time() + ", and the WAL that leads to it ends before the target";
         } else if (otherSystems(backup, time).anyMatch(other -> wasInUse(other, backup, resumption.time()))) {
-            cause = "another restore or an upgrade had replaced these data until " + resumption.time()
+            cause = "the cluster was using other data until " + resumption.time()
                     + ", and the data of that period have no backup that ends before the target";
         } else {
             return;

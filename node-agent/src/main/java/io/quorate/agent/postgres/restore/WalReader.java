@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Reads consecutive WAL records up to the first one that is missing or invalid, as recovery does (xlogreader.c). pg_waldump cannot be
+ * Reads consecutive WAL records up to the first one that is missing or invalid, as recovery does. pg_waldump cannot be
  * used instead: it needs all segments on disk at once, and does not print the time of a checkpoint.
  */
 final class WalReader {

@@ -9,7 +9,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.stream.IntStream;
 
 /**
- * A WAL record, decoded as far as recovery targets need it. The layouts are those of xact.h, xlog_internal.h and pg_control.h in
+ * A WAL record, decoded as far as recovery targets need it. The layouts are those of the transaction and WAL resource managers in
  * PostgreSQL 13 to 18.
  *
  * @param end where the next record can start
