@@ -230,7 +230,8 @@ public final class PgBackRest {
         if (!earlier.contains(last)) {
             throw new NotBegun(ofAnother(last));
         }
-        require("stanza-upgrade", run("stanza-upgrade", server(deadline), phase -> {}, deadline));
+        // The name of the command would mislead after a restore.
+        require("could not update the stanza", run("stanza-upgrade", server(deadline), phase -> {}, deadline));
     }
 
     String ofAnother(long system) {
