@@ -181,7 +181,8 @@ final class RaftSpace implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        // An interrupt would close the reserve file in the middle of a step.
+        thread.shutdown();
     }
 
     @FunctionalInterface

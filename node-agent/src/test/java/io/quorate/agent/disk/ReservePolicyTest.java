@@ -37,7 +37,7 @@ class ReservePolicyTest {
             long minimum = (16 + random.nextInt(100)) * MB;
             ReservePolicy policy = new ReservePolicy(minimum, minimum);
             long size = random.nextLong(minimum);
-            long available = size + random.nextLong(300 * MB >> random.nextInt(10));
+            long available = size + random.nextLong((300 * MB) >> random.nextInt(10));
             boolean isServerStarting = random.nextBoolean();
             for (int step = 0; step < 40; step++) {
                 size = policy.nextSize(size, available - size, isServerStarting);

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ServerHealth implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerHealth.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(2);
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** Applies while each probe costs a backend, or leaves a refusal in the server log. */
     private static final Duration INTERVAL_WITHOUT_SESSION = Duration.ofSeconds(4);

@@ -20,12 +20,17 @@ import io.quorate.agent.identity.ExpiredCertificate;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.rewind.SourceWal;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
 import io.quorate.agent.process.StandInServer;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -196,17 +201,10 @@ class ServerHealthIT {
         assertThat(await(CONFIGURATION_INVALID)).contains("nonsense");
     }
 
-    /** Autovacuum cannot undo a simulated age, because the prepared transaction locks the table that has it. */
     @Test
     void wraparound_is_announced_with_what_holds_back_vacuum_and_then_reported_as_a_refusal()
             throws SQLException, IOException {
-        a.execute("ALTER SYSTEM SET max_prepared_transactions = 2");
-        a.done(a.server().stopFast(LIMIT));
-        a.done(a.server().startFenced(LIMIT));
-        servers.promote(a, 3);
-        a.executeIn("appdb", "CREATE TABLE old (i int)");
-        a.executeIn(
-                "appdb", "BEGIN; LOCK old IN SHARE MODE; SELECT txid_current(); PREPARE TRANSACTION 'it''s forgotten'");
+        lockOldTable();
 
         simulateAge("relfrozenxid", "datfrozenxid", "txid_current()", 600_000_000);
         assertThat(await(WRAPAROUND_NEAR))
@@ -226,6 +224,43 @@ class ServerHealthIT {
         a.executeIn("appdb", "VACUUM");
         awaitNoIssue();
         write();
+    }
+
+    @Test
+    void a_standby_is_cloned_and_a_former_primary_is_rewound_at_the_wraparound_limit() throws Exception {
+        assumeThat(DataDirectoryLook.majorVersion(a.settings().data()).orElseThrow())
+                .as("pg_rewind 13 creates a temporary table")
+                .isGreaterThan(13);
+        TestServer b = servers.node(1);
+        lockOldTable();
+        simulateAge("relfrozenxid", "datfrozenxid", "txid_current()", 2_147_483_647 - 500_000);
+        a.executeIn("template1", "VACUUM FREEZE");
+        servers.makeStandby(b, a);
+        b.done(b.server().cutReceiver(b.epoch(), LIMIT));
+        a.execute("CHECKPOINT");
+        assertThat(a.server().endAtOnce(LIMIT)).isTrue();
+        servers.promote(b, 4);
+
+        try (ServerSession session = b.openSession()) {
+            assertThat(session.tryWithTransactionId("SELECT txid_current()")).isFalse();
+            SourceWal source = new SourceWal(on, session);
+            Lsn inserted = Lsn.parse(session.text("SELECT pg_logical_emit_message(false, 'test', '')"));
+            source.awaitFlushed(new WalPosition(new Timeline(4), inserted), Deadline.in(LIMIT));
+        }
+        a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+
+        servers.startStandby(a, b);
+    }
+
+    /** Autovacuum cannot undo a simulated age, because the prepared transaction locks the table that has it. */
+    private void lockOldTable() {
+        a.execute("ALTER SYSTEM SET max_prepared_transactions = 2");
+        a.done(a.server().stopFast(LIMIT));
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, 3);
+        a.executeIn("appdb", "CREATE TABLE old (i int)");
+        a.executeIn(
+                "appdb", "BEGIN; LOCK old IN SHARE MODE; SELECT txid_current(); PREPARE TRANSACTION 'it''s forgotten'");
     }
 
     private void simulateAge(String ofTable, String ofDatabase, String next, long age) {
