@@ -47,6 +47,14 @@ final class ScratchServer {
             "max_prepared_transactions", "max_prepared_xacts setting",
             "max_locks_per_transaction", "max_locks_per_xact setting");
 
+    /**
+     * Recovery fails unless every replication origin fits, and each subscription has one. pg_control does not record that limit. It is
+     * max_replication_slots, and a parameter of its own from {@link #LIMITS_ORIGINS} on.
+     */
+    private static final String MOST_ORIGINS = "4096";
+
+    private static final int LIMITS_ORIGINS = 18;
+
     /** From this release on. */
     private static final int READS_AHEAD = 15;
 
@@ -172,6 +180,8 @@ final class ScratchServer {
         }
         settings.put("autovacuum", "off");
         settings.put("max_logical_replication_workers", "0");
+        boolean hasOwnLimit = DataDirectoryLook.majorVersion(data).orElse(0) >= LIMITS_ORIGINS;
+        settings.put(hasOwnLimit ? "max_active_replication_origins" : "max_replication_slots", MOST_ORIGINS);
         settings.put("log_timezone", "UTC");
         settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
         // They may have been raised since the backup.
