@@ -48,14 +48,19 @@ public final class SettingsTrial {
         return problems(PostgresSettings.NONE, deadline).containsAll(found);
     }
 
-    /** Whether the programs of another major release would take the configuration that this node has. */
-    public List<String> problemsWith(PostgresPrograms programs, int release, Deadline deadline)
+    /**
+     * Whether the programs of another major release would take the configuration that this node has.
+     *
+     * @param data the data directory whose postgresql.auto.conf applies
+     */
+    public List<String> problemsWith(PostgresPrograms programs, int release, Path data, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         synchronized (on.shared()) {
             ServerFiles tried = new ServerFiles(on.files().data(), on.files().trial());
             Path config = tried.config();
             on.writer().makeDirectory(tried.state());
-            on.writer().writeForThisRun(config, new ManagedConfig(on.settings(), on.files()).text(release));
+            ServerFiles used = new ServerFiles(data, on.files().state());
+            on.writer().writeForThisRun(config, new ManagedConfig(on.settings(), used).text(release));
             ProgramRun run = programs.readConfiguration(config, "wal_level", deadline);
             return run.isSuccess() ? List.of() : complaints(run, config);
         }

@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.access.ConfigText;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.RawText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -19,6 +20,16 @@ final class BareConfig {
             + " ('archive_mode', 'shared_preload_libraries', 'max_connections', 'max_locks_per_transaction', 'max_prepared_transactions', 'max_worker_processes', 'max_replication_slots', 'track_commit_timestamp', 'dynamic_library_path')";
 
     private static final String ARCHIVE = "archive_mode";
+
+    /** Limits the replication origins from PostgreSQL 18 on, in the place of max_replication_slots. Its default is 10. */
+    private static final String ORIGINS = "max_active_replication_origins";
+
+    private static final int FIRST_WITH_ORIGINS = 18;
+
+    private static final String ORIGIN_LIMIT =
+            "SELECT setting FROM pg_settings WHERE name = 'max_replication_slots' AND setting::int > 10"
+                    + " AND current_setting('" + ORIGINS
+                    + "', true) IS NULL AND EXISTS (SELECT FROM pg_replication_origin)";
 
     private final ServerContext on;
 
@@ -44,7 +55,7 @@ final class BareConfig {
         on.writer().delete(hba(on.files()));
     }
 
-    void write(ServerSession present) throws IOException, SQLException {
+    void write(ServerSession present, int targetVersion) throws IOException, SQLException {
         Path hba = hba(on.files());
         on.writer().write(hba, "local all all trust\n");
         StringBuilder ofNew = new StringBuilder("# For the moments of an upgrade.\n");
@@ -58,7 +69,25 @@ final class BareConfig {
             (name.equals(ARCHIVE) ? archive : ofNew)
                     .append(ConfigText.setting(name, row.get(1).orElse("")));
         }
-        on.writer().write(ofNew(on.files()), ofNew.toString());
         on.writer().write(ofOld(on.files()), ofNew.toString() + archive);
+        originLimit(present, targetVersion).ifPresent(limit -> ofNew.append(ConfigText.setting(ORIGINS, limit)));
+        on.writer().write(ofNew(on.files()), ofNew.toString());
+    }
+
+    /** Returns the value of max_active_replication_origins that keeps the present limit, unless the default is enough. */
+    static Optional<String> originLimit(ServerSession present, int targetVersion) throws SQLException {
+        return targetVersion < FIRST_WITH_ORIGINS
+                ? Optional.empty()
+                : UpgradeFindings.column(present, ORIGIN_LIMIT).stream().findFirst();
+    }
+
+    /** Adds that value to postgresql.auto.conf of the new data. The operator cannot set it beforehand, because the old version rejects it. */
+    void keepOriginLimit(Path data) throws IOException {
+        Path file = data.resolve(ServerFiles.AUTO_CONFIG);
+        for (String line : ConfigText.lines(RawText.read(ofNew(on.files())))) {
+            if (ConfigText.nameIn(line).equals(Optional.of(ORIGINS))) {
+                on.writer().write(file, RawText.bytes(RawText.read(file) + "\n" + line));
+            }
+        }
     }
 }

@@ -70,6 +70,11 @@ public final class RestoreRun {
             return Findings.of(
                     List.of("there is no room for the restored data beside the present ones: " + shortage.get()));
         }
+        Optional<Path> copy = new RetainedDirectories(on.files()).copyOf(source.system());
+        List<String> obstacles = copy.isPresent() ? versionObstacles(copy.get(), deadline) : List.of();
+        if (!obstacles.isEmpty()) {
+            return Findings.of(obstacles);
+        }
         phases.accept("begins with the backup " + source.label() + " (" + WalWords.size(source.databaseBytes())
                 + "), which ended at " + source.end()
                 + plan.lineage()
@@ -81,10 +86,17 @@ public final class RestoreRun {
         }
         // Earlier clients print only phases before they ask for confirmation.
         plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
-        if (!isTrial) {
-            fetch(source, phases, deadline);
-        }
-        return Findings.of(plan);
+        obstacles = isTrial ? List.of() : fetch(source, phases, deadline);
+        return obstacles.isEmpty() ? Findings.of(plan) : Findings.of(obstacles);
+    }
+
+    /** Checks that the major version of these data starts with the present configuration. Otherwise no primary would be left to undo the restore. */
+    private List<String> versionObstacles(Path data, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Optional<Integer> version = DataDirectoryLook.majorVersion(data);
+        return version.isEmpty()
+                ? List.of()
+                : UpgradeCheck.versionObstacles(on, version.get(), on.files().data(), deadline);
     }
 
     /** Makes the target findable in the WAL, and returns a warning for each subscription. */
@@ -142,16 +154,19 @@ public final class RestoreRun {
                 + (span.toMinutes() < 2 ? span.toSeconds() + " s" : span.toMinutes() + " min") + " so far" + more;
     }
 
-    private void fetch(StoredBackup source, Consumer<String> phases, Deadline deadline)
+    /** Copies the backup and returns the obstacles that only the copy reveals. It is removed again if there are any. */
+    private List<String> fetch(StoredBackup source, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        boolean isWhole = false;
+        boolean isUsable = false;
         try {
             List<String> elsewhere =
                     new RestoredPlaces(on).arguments(new PgBackRest(on, point.plan()).tablespaces(source, deadline));
             restored.fetch(source, elsewhere, phases, deadline);
-            isWhole = true;
+            List<String> obstacles = versionObstacles(fresh.data(), deadline);
+            isUsable = obstacles.isEmpty();
+            return obstacles;
         } finally {
-            if (!isWhole) {
+            if (!isUsable) {
                 places.discardNew();
             }
         }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.Staging;
 import java.io.IOException;
@@ -86,6 +87,14 @@ public final class RetainedDirectories {
     List<Path> moved() throws IOException {
         String prefix = String.valueOf(files.beside(".moved-").getFileName());
         return siblings(sibling -> String.valueOf(sibling.getFileName()).startsWith(prefix));
+    }
+
+    /** Returns the newest directory of a database system among those that were moved aside. */
+    Optional<Path> copyOf(long system) throws IOException {
+        return moved().stream()
+                .filter(copy -> DataDirectoryLook.systemIdentifier(new ServerFiles(copy, files.state()))
+                        .equals(Optional.of(system)))
+                .reduce((earlier, later) -> later);
     }
 
     private List<Path> all() throws IOException {

@@ -5,11 +5,8 @@ import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.PostgresPrograms;
-import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SettingsTrial;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -36,15 +33,10 @@ final class ReturnCheck {
 
     /** A standby is cloned, so it only needs the programs. It learns their version from the copy that its last clone has moved aside. */
     Findings ofStandby(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        Optional<Integer> version = new RetainedDirectories(on.files())
-                .moved().stream()
-                        .filter(copy -> DataDirectoryLook.systemIdentifier(
-                                        new ServerFiles(copy, on.files().state()))
-                                .equals(Optional.of(system)))
-                        .findFirst()
-                        .flatMap(DataDirectoryLook::majorVersion);
+        Optional<Path> copy = new RetainedDirectories(on.files()).copyOf(system);
+        Optional<Integer> version = copy.flatMap(DataDirectoryLook::majorVersion);
         if (version.isPresent()) {
-            return Findings.of(versionObstacles(version.get(), deadline));
+            return Findings.of(UpgradeCheck.versionObstacles(on, version.get(), copy.orElseThrow(), deadline));
         }
         String unknown = "this node has no copy of the retained data, so it could not check that their version of"
                 + " PostgreSQL is installed here: make sure that it is";
@@ -67,7 +59,7 @@ final class ReturnCheck {
                     + ". 'clusterctl upgrade-server --back' returns from an upgrade"));
         }
         RetainedData data = new RetainedData(on, path);
-        List<String> obstacles = new ArrayList<>(versionObstacles(version, deadline));
+        List<String> obstacles = new ArrayList<>(UpgradeCheck.versionObstacles(on, version, path, deadline));
         List<String> defects = data.defects();
         if (!defects.isEmpty()) {
             obstacles.add(
@@ -78,15 +70,6 @@ final class ReturnCheck {
                 obstacles,
                 subscriptions(deadline),
                 Optional.of(new Findings.Retained(path, system, version, present, data.stoppedAt())));
-    }
-
-    private List<String> versionObstacles(int version, Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
-        if (version == present) {
-            return List.of();
-        }
-        PostgresPrograms programs = on.programs().ofRelease(version, deadline);
-        return UpgradeCheck.settingObstacles(new SettingsTrial(on).problemsWith(programs, version, deadline), version);
     }
 
     /** A publisher does not send again what its subscriber has confirmed. */

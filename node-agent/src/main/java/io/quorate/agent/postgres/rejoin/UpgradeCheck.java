@@ -7,10 +7,13 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SettingsTrial;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** What speaks against another major release on this node, primary or standby, before anything is made for it. */
 public final class UpgradeCheck {
@@ -41,12 +44,23 @@ public final class UpgradeCheck {
         return new UpgradeReadiness(on, order, present).run(deadline);
     }
 
-    /** Adds the remedy to the complaints of another version of PostgreSQL about the configuration. */
-    static List<String> settingObstacles(List<String> complaints, int version) {
-        return complaints.stream()
-                .map(problem -> "PostgreSQL " + version + " does not take the settings: " + problem
-                        + " ('clusterctl settings set --reset NAME', ALTER SYSTEM RESET, or this node's own file)")
-                .toList();
+    /**
+     * Returns the parameters with which another major version would not start, and nothing for the present version.
+     *
+     * @param data the data directory whose postgresql.auto.conf that version would read
+     * @throws OperationFailed if that version is not installed
+     */
+    static List<String> versionObstacles(ServerContext on, int version, Path data, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        if (DataDirectoryLook.majorVersion(on.files().data()).equals(Optional.of(version))) {
+            return List.of();
+        }
+        return new SettingsTrial(on)
+                .problemsWith(on.programs().ofRelease(version, deadline), version, data, deadline).stream()
+                        .map(
+                                problem -> "PostgreSQL " + version + " does not take the settings: " + problem
+                                        + " ('clusterctl settings set --reset NAME', ALTER SYSTEM RESET, or this node's own file)")
+                        .toList();
     }
 
     /** It is cloned anew, whatever the primary does. */

@@ -11,6 +11,19 @@ final class UpgradeDataCheck {
     /** The version that transfers most planner statistics, deprecates MD5 passwords, and classifies characters by the database's locale provider. */
     private static final int EIGHTEEN = 18;
 
+    /** The version from which maintenance commands ignore the search_path of the session. */
+    private static final int RESTRICTS_SEARCH_PATH = 17;
+
+    /** A function with a body in standard SQL has no source text, and its names are already resolved. */
+    private static final String NEED_SEARCH_PATH = "SELECT DISTINCT p.oid::regprocedure::text FROM pg_proc p"
+            + " JOIN pg_language l ON l.oid = prolang JOIN pg_depend d ON refclassid = 'pg_proc'::regclass AND refobjid = p.oid"
+            + " LEFT JOIN pg_rewrite r ON classid = 'pg_rewrite'::regclass AND r.oid = objid"
+            + " JOIN pg_class c ON c.oid = CASE classid WHEN 'pg_class'::regclass THEN objid ELSE ev_class END"
+            + " WHERE p.oid >= 16384 AND relkind IN ('i', 'm') AND lanname NOT IN ('c', 'internal') AND prosrc <> ''"
+            + " AND NOT EXISTS (SELECT FROM unnest(proconfig) line WHERE starts_with(line, 'search_path='))"
+            + " AND NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = 'pg_proc'::regclass AND e.objid = p.oid AND e.deptype = 'e')"
+            + " ORDER BY 1";
+
     private static final String INVALID =
             "SELECT quote_ident(datname) FROM pg_database WHERE datconnlimit = -2 ORDER BY 1";
     private static final String CLOSED = "SELECT quote_ident(datname) FROM pg_database"
@@ -64,6 +77,11 @@ final class UpgradeDataCheck {
     }
 
     private void changesOfEighteen(ServerSession session) throws SQLException {
+        BareConfig.originLimit(session, target)
+                .ifPresent(limit ->
+                        found.warning("from PostgreSQL 18 on, max_active_replication_origins limits the number of"
+                                + " subscriptions instead of max_replication_slots. The upgrade sets it to " + limit
+                                + " in postgresql.auto.conf"));
         ifAny(
                 column(session, "SELECT quote_ident(rolname) FROM pg_authid WHERE rolpassword LIKE 'md5%' ORDER BY 1"),
                 roles -> found.warning("these roles have MD5 passwords, which PostgreSQL 18 accepts but deprecates: "
@@ -76,8 +94,18 @@ final class UpgradeDataCheck {
                                 + ". Afterwards REINDEX their text search and trigram indexes"));
     }
 
-    /** Every start of a node goes through recovery, which resets unlogged relations. */
     void ofDatabase(ServerSession session, String database) throws SQLException {
+        if (present < RESTRICTS_SEARCH_PATH && target >= RESTRICTS_SEARCH_PATH) {
+            ifAny(
+                    column(session, NEED_SEARCH_PATH),
+                    names -> found.warning(
+                            "from PostgreSQL 17 on, REFRESH MATERIALIZED VIEW, REINDEX and ANALYZE ignore the"
+                                    + " search_path of the session. Indexes or materialized views in database "
+                                    + database
+                                    + " call functions that do not set their own: " + names
+                                    + ". Unless all names in a function are schema-qualified, run ALTER FUNCTION ... SET search_path"));
+        }
+        // Every start of a node goes through recovery, which resets unlogged relations.
         ifAny(
                 column(session, UNLOGGED),
                 names -> found.warning(

@@ -26,6 +26,7 @@ final class UpgradeProgramCheck {
     private static final List<String> PROGRAMS = List.of(
             "initdb",
             "pg_basebackup",
+            "pg_checksums",
             "pg_controldata",
             "pg_ctl",
             "pg_dump",

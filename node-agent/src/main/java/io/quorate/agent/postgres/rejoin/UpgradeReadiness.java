@@ -10,7 +10,6 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.config.SettingsTrial;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,8 +60,7 @@ final class UpgradeReadiness {
             found.severe("this version of Quorate is tested with PostgreSQL up to " + NEWEST
                     + ": install one that supports " + target + " first");
         }
-        UpgradeCheck.settingObstacles(new SettingsTrial(on).problemsWith(later, target, deadline), target)
-                .forEach(found::obstacle);
+        UpgradeCheck.versionObstacles(on, target, on.files().data(), deadline).forEach(found::obstacle);
         links();
         UpgradeProgramCheck programs = new UpgradeProgramCheck(on, found, present, target);
         boolean isInstalled = programs.ofInstallation(later.directory());

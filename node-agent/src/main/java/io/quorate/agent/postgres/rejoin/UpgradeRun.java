@@ -57,7 +57,7 @@ public final class UpgradeRun {
         PostgresPrograms later = on.programs().ofRelease(order.release(), deadline);
         try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
             new EmptySystem(on, order.release()).make(session, deadline);
-            new BareConfig(on).write(session);
+            new BareConfig(on).write(session, order.release());
         }
         List<String> arguments = arguments(on.files().data(), deadline);
         arguments.add("--check");
@@ -136,6 +136,7 @@ public final class UpgradeRun {
             fence.restore();
         }
         new FormerConfiguration(on.writer()).copy(old.data(), fresh);
+        new BareConfig(on).keepOriginLimit(fresh);
         return DataDirectoryLook.systemIdentifier(
                         new ServerFiles(fresh, on.files().state()))
                 .orElseThrow(() -> new OperationFailed("pg_upgrade has left no pg_control in " + fresh));

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.MajorUpgrade;
+import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.consensus.model.ClusterStates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -28,6 +30,7 @@ class UpgradeReadinessIT {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String ROWS = "SELECT string_agg(i::text, ' ' ORDER BY i) FROM feed";
 
+    private BackedUpServer backedUp;
     private TestServers servers;
     private TestServer a;
     private TestServer b;
@@ -35,7 +38,8 @@ class UpgradeReadinessIT {
 
     @BeforeEach
     void create() throws IOException {
-        servers = TestServers.create(2);
+        backedUp = new BackedUpServer();
+        servers = backedUp.servers;
         a = servers.node(0);
         b = servers.node(1);
     }
@@ -74,6 +78,10 @@ class UpgradeReadinessIT {
 
     private Findings check(TestServer node, boolean isTrial) {
         return node.done(node.server().upgrade().orElseThrow().prepare(order(), isTrial, phase -> {}, LIMIT));
+    }
+
+    private String obstaclesOf(UpgradeOrder order, boolean isTrial) {
+        return obstacles(a.done(a.server().upgrade().orElseThrow().prepare(order, isTrial, phase -> {}, LIMIT)));
     }
 
     private UpgradeOrder order() {
@@ -163,8 +171,15 @@ class UpgradeReadinessIT {
     @Test
     void a_subscription_of_17_continues_by_itself() throws IOException {
         install(17, 18);
-        serve(a, "");
+        serve(a, "max_replication_slots = 20\n");
         subscribe();
+        // PostgreSQL 18 limits the origins, one for each subscription, by a new parameter whose default is 10.
+        for (int i = 0; i < 10; i++) {
+            a.execute(
+                    "CREATE SUBSCRIPTION idle" + i + " CONNECTION 'dbname=none' PUBLICATION p WITH (connect = false)");
+        }
+        a.execute(
+                "SELECT pg_replication_origin_advance('pg_' || oid, '0/1') FROM pg_subscription WHERE NOT subenabled");
         a.execute("SET password_encryption = md5; CREATE ROLE legacy PASSWORD 'x'");
         a.execute("CREATE DATABASE sorted TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'de' ENCODING 'UTF8'");
         a.execute("CREATE COLLATION german (provider = icu, locale = 'de', version = '1.1')");
@@ -173,6 +188,7 @@ class UpgradeReadinessIT {
         b.execute("INSERT INTO feed VALUES (3)");
 
         awaitRows("1 2 3");
+        assertThat(a.query("SELECT count(*) FROM pg_replication_origin_status")).containsExactly("11");
         assertThat(warnings(findings, true)).contains("collation de (in database postgres)", "instead of 1.1");
         assertThat(warnings(findings, false))
                 .contains(
@@ -183,6 +199,39 @@ class UpgradeReadinessIT {
                         "--missing-stats-only");
     }
 
+    @Test
+    void a_restore_or_a_return_to_the_old_version_is_refused_only_for_parameters_that_would_apply_to_it()
+            throws IOException, InterruptedException {
+        install(14, 15);
+        backedUp.start("");
+        UpgradeOrder restore = UpgradeOrder.toRestore(RestorePoint.of(backedUp.plan, backupLabel()));
+        long old = Long.parseLong(
+                a.query("SELECT system_identifier FROM pg_control_system()").get(0));
+        UpgradeOrder back = UpgradeOrder.toRetained(old, false, true);
+        Findings unused = upgrade();
+        assertThat(obstaclesOf(restore, true)).isEmpty();
+
+        // Restored data get the present postgresql.auto.conf, and retained data have their own.
+        a.execute("ALTER SYSTEM SET wal_decode_buffer_size = '1MB'");
+        assertThat(obstaclesOf(restore, true)).contains("PostgreSQL 14", "wal_decode_buffer_size");
+        assertThat(obstaclesOf(back, true)).isEmpty();
+
+        Files.writeString(a.settings().userConfig(), "log_startup_progress_interval = 0\n", StandardOpenOption.APPEND);
+        assertThat(obstaclesOf(back, true)).contains("log_startup_progress_interval");
+
+        try (DirectoryStream<Path> retained =
+                Files.newDirectoryStream(a.settings().data().getParent(), "data.moved-*")) {
+            Files.move(retained.iterator().next(), servers.root().resolve("elsewhere"));
+        }
+        assertThat(obstaclesOf(restore, false)).contains("PostgreSQL 14", "log_startup_progress_interval");
+        assertThat(a.settings().data().resolveSibling("data.quorate-incoming")).doesNotExist();
+    }
+
+    private String backupLabel() throws IOException, InterruptedException {
+        String unused = backedUp.backUp("full");
+        return backedUp.list().get(0).label();
+    }
+
     private void createWhatTheUpgradeBreaks() throws IOException {
         a.execute("CREATE DATABASE \"odd db\"");
         a.executeIn("odd db", """
@@ -190,6 +239,9 @@ class UpgradeReadinessIT {
                 CREATE VIEW checkpoints AS SELECT checkpoints_timed, pg_is_in_backup() FROM pg_stat_bgwriter;
                 CREATE FUNCTION nightly() RETURNS void LANGUAGE plpgsql SET force_parallel_mode = on
                     AS 'BEGIN PERFORM pg_start_backup (''x''); END';
+                CREATE FUNCTION total() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM checkpoints';
+                CREATE FUNCTION pinned() RETURNS bigint LANGUAGE sql SET search_path = public AS 'SELECT total()';
+                CREATE MATERIALIZED VIEW report AS SELECT total(), pinned() WITH NO DATA;
                 GRANT EXECUTE ON FUNCTION pg_stop_backup() TO app;
                 CREATE TEXT SEARCH DICTIONARY own (TEMPLATE = simple, STOPWORDS = english);
                 UPDATE pg_ts_dict SET dictinitoption = 'stopwords = ''only_in_14''' WHERE dictname = 'own';
@@ -241,6 +293,7 @@ class UpgradeReadinessIT {
                         "physical slots",
                         "barman",
                         "commit timestamps",
+                        "do not set their own: public.total(). Unless",
                         "ALTER EXTENSION pg_buffercache UPDATE",
                         "public.nightly() mentions pg_start_backup");
         assertThat(obstacles(check(b, true)))
