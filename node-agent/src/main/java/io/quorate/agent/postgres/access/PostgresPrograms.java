@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -94,13 +96,29 @@ public final class PostgresPrograms {
     /** Hands over what it prints, line by line, on a thread of its own. */
     public ProgramRun run(String tool, List<String> arguments, Deadline deadline, Consumer<String> reader)
             throws OperationFailed, InterruptedException {
+        return runLimited(tool, arguments, deadline::limit, reader);
+    }
+
+    /** Also kills the program when the condition, which is polled twice a second, becomes false. */
+    public ProgramRun runWhile(String tool, List<String> arguments, Deadline deadline, BooleanSupplier mayContinue)
+            throws OperationFailed, InterruptedException {
+        Programs.TimeLimit limit = started -> {
+            Supplier<Duration> remaining = deadline.limit(started);
+            return () -> mayContinue.getAsBoolean() ? remaining.get() : Duration.ZERO;
+        };
+        return runLimited(tool, arguments, limit, line -> {});
+    }
+
+    private ProgramRun runLimited(
+            String tool, List<String> arguments, Programs.TimeLimit limit, Consumer<String> reader)
+            throws OperationFailed, InterruptedException {
         Map<String, String> environment = sessionEnvironment(tool);
         environment.put("PGPASSFILE", files.passwords().toString());
         if (CHANGING.contains(tool)) {
             environment.putAll(leftOvers.mark());
         }
         try {
-            return programs.run(command(tool, arguments), environment, deadline::limit, reader);
+            return programs.run(command(tool, arguments), environment, limit, reader);
         } catch (IOException e) {
             throw new OperationFailed(tool + " cannot be started from " + directory(), e);
         }

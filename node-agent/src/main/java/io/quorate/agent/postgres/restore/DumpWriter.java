@@ -16,8 +16,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -39,6 +42,7 @@ final class DumpWriter {
     private final ServerContext on;
     private final Path directory;
     private final Deadline deadline;
+    private final DumpSpace space;
 
     /**
      * @param failures for each file that could not be written, its subject and the cause
@@ -46,7 +50,8 @@ final class DumpWriter {
      */
     record Outcome(List<String> failures, List<String> closed) {}
 
-    DumpWriter(ServerContext on, Path directory, Deadline deadline) {
+    DumpWriter(ServerContext on, Path directory, Deadline deadline) throws IOException {
+        this.space = new DumpSpace(on, directory);
         this.on = on;
         this.directory = directory;
         this.deadline = deadline;
@@ -155,7 +160,13 @@ final class DumpWriter {
                 "--no-sync",
                 "--file=" + unfinished()));
         all.addAll(arguments);
-        return failure(program, on.programs().run(program, all, restartedDeadline()));
+        AtomicReference<Optional<String>> shortage = new AtomicReference<>(Optional.empty());
+        // The first shortage is kept, because other processes may free space before the program has been killed.
+        Supplier<Optional<String>> measure =
+                () -> Objects.requireNonNull(shortage.updateAndGet(first -> first.or(space::shortage)));
+        ProgramRun run = on.programs()
+                .runWhile(program, all, restartedDeadline(), () -> measure.get().isEmpty());
+        return measure.get().or(() -> failure(program, run));
     }
 
     private static Optional<String> failure(String program, ProgramRun run) {

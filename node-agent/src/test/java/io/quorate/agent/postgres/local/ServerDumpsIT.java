@@ -178,6 +178,29 @@ class ServerDumpsIT {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void a_dump_does_not_fill_a_volume_that_the_node_needs() throws Exception {
+        assumeTrue(
+                succeeds("mount", "-t", "tmpfs", "-o", "size=36m", "tmpfs", place.toString()),
+                "needs the right to mount");
+        try {
+            TestServers.makeDirectory(place.resolve("tablespace"));
+            node.execute("CREATE TABLESPACE shared LOCATION '" + place.resolve("tablespace") + "'");
+            node.execute("CREATE TABLE t AS SELECT md5(i::text) FROM generate_series(1, 1000000) i");
+
+            assertThatThrownBy(() -> dumps().dump(yearly(), NOW, LIMIT))
+                    .hasMessageContainingAll("database \"postgres\"", "must leave 33 MB free");
+
+            assertThat(names(firstDump(".incomplete")))
+                    .containsExactly("NOT_DUMPED.txt", "appdb.dump", "globals.sql", "template1.dump");
+            node.execute("DROP TABLESPACE shared");
+            assertThat(dumps().dump(yearly(), NOW, LIMIT)).endsWith("0200Z");
+        } finally {
+            assertThat(succeeds("umount", "-l", place.toString())).isTrue();
+        }
+    }
+
     private static boolean succeeds(String... command) throws IOException, InterruptedException {
         return new Programs().run(List.of(command), Map.of(), LIMIT).isSuccess();
     }
