@@ -197,13 +197,15 @@ public final class AgentLoop implements AutoCloseable {
     }
 
     /**
-     * Ends PostgreSQL, and never starts or promotes it again. Callable from any thread.
+     * Ends PostgreSQL, and never starts or promotes it again. A running operation is interrupted, because it could start the server or continue
+     * to fill the disk. Callable from any thread.
      *
      * @return false when that is not known, or a process is left
      */
     public boolean endServer() {
         isFenced = true;
         parts.clock().end();
+        operations.breakOff();
         return emergencyStop.now();
     }
 

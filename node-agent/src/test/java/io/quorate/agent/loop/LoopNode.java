@@ -160,6 +160,11 @@ final class LoopNode {
         agent.orElseThrow().loop().fence(reason);
     }
 
+    /** Kills the server and keeps the agent running, as for a full volume. */
+    void endServer() {
+        boolean unused = agent.orElseThrow().loop().endServer();
+    }
+
     void close() {
         server.freeze().end();
         hang.end();

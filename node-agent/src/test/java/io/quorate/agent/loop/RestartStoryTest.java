@@ -3,6 +3,7 @@ package io.quorate.agent.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.loop.FakeSteps.Step;
+import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
@@ -162,6 +163,19 @@ class RestartStoryTest {
         cluster.passUntil(SOON, "node-b has begun another clone", () -> isDone(second));
         clone.open();
         cluster.passUntil(SOON, "all is well again", cluster::isHealthy);
+    }
+
+    @Test
+    void a_restart_does_not_start_a_server_that_was_ended_meanwhile() {
+        Gate start = cluster.b().server().holdAt(Step.START);
+        var unused = cluster.b().order(ServerRequest.RESTART);
+        cluster.passUntil(SOON, "node-b is about to start", start::isHolding);
+
+        cluster.b().endServer();
+        start.open();
+        cluster.pass(SOON);
+
+        assertThat(cluster.b().server().observe().process()).isEqualTo(ServerProcess.DOWN);
     }
 
     @Test
