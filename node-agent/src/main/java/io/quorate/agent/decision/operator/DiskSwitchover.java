@@ -27,8 +27,8 @@ public final class DiskSwitchover {
         return view.dataMembersBut(Optional.of(self)).stream()
                 .sorted(Comparator.comparing(Member::priority).reversed().thenComparing(Member::id))
                 .map(Member::id)
-                // An agent that sends no report is of an earlier version, which exits below raft.min_free_space.
-                .filter(node -> health(view, node).map(DiskSwitchover::isFit).orElse(true))
+                // An agent of an earlier version sends no report, and its data volume may be just as full.
+                .filter(node -> health(view, node).filter(DiskSwitchover::isFit).isPresent())
                 .filter(node -> SwitchoverPreflight.check(view, Optional.of(node)) instanceof Preflight.Ready)
                 .findFirst();
     }

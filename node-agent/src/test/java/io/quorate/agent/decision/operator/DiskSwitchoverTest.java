@@ -38,6 +38,13 @@ final class DiskSwitchoverTest {
     }
 
     @Test
+    void a_standby_that_does_not_report_its_disk_space_is_not_chosen() {
+        TestCluster cluster = cluster(VOLUME_FULL, DISK_LOW).says(StatusBuilder.standby("node-c", "node-a"));
+
+        assertThat(DiskSwitchover.target(cluster.view(), A)).isEmpty();
+    }
+
+    @Test
     void nothing_happens_for_other_conditions_or_in_a_pause_or_on_a_standby() {
         assertThat(DiskSwitchover.target(cluster(XID_LIMIT, DISK_LOW).view(), A))
                 .isEmpty();
