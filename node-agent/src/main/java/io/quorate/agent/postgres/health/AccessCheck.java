@@ -16,7 +16,8 @@ import java.util.Optional;
 
 /**
  * Checks whether the application's role could connect to its database and write there. The agent's own sessions cannot show that: they belong
- * to a superuser and override the settings. An application role or database that was dropped is not checked. Not thread-safe.
+ * to a superuser and override the settings. An application role or database that was dropped is not checked, and one that is unused may be
+ * locked. Not thread-safe.
  */
 final class AccessCheck {
     private static final String CLIENTS =
@@ -35,6 +36,21 @@ final class AccessCheck {
             + " WHERE setrole IN (0, r.oid) AND setdatabase IN (0, d.oid)"
             + " AND split_part(line, '=', 1) = 'default_transaction_read_only'"
             + " ORDER BY setrole <> 0 DESC, setdatabase <> 0 DESC LIMIT 1) s ON true";
+
+    /**
+     * Every cluster gets the application's role and database, also an adopted one whose applications have their own. Returns whether the role is
+     * unused, and whether the database is. Without another role or database they count as used even while they are empty.
+     */
+    private static final String UNUSED = "SELECT (o.has_database OR o.has_role) AND r.rolsuper IS NOT TRUE"
+            + " AND NOT EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid)"
+            + " AND NOT EXISTS (SELECT FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = r.oid"
+            + " AND (classid <> 'pg_database'::regclass OR objid IS DISTINCT FROM d.oid)),"
+            + " o.has_database AND NOT EXISTS (SELECT FROM pg_shdepend WHERE dbid = d.oid)"
+            + " FROM (SELECT) one LEFT JOIN pg_roles r ON r.rolname = ? LEFT JOIN pg_database d ON d.datname = ?,"
+            + " LATERAL (SELECT EXISTS (SELECT FROM pg_database WHERE oid IS DISTINCT FROM d.oid AND NOT datistemplate"
+            + " AND datname <> '" + UpstreamConfig.DATABASE + "') AS has_database,"
+            + " EXISTS (SELECT FROM pg_roles WHERE oid IS DISTINCT FROM r.oid AND rolcanlogin AND NOT rolsuper"
+            + " AND rolname <> '" + UpstreamConfig.REPLICATION_ROLE + "') AS has_role) o";
 
     private static final String SERVER = "SELECT " + CLIENTS + "), current_setting('max_connections'),"
             + " current_setting('superuser_reserved_connections')::int"
@@ -66,6 +82,7 @@ final class AccessCheck {
 
     private Optional<String> readOnlyFile = Optional.empty();
     private boolean rejectsAll;
+    private boolean usesReservedConnections;
     private Optional<String> loginRefusal = Optional.empty();
     private Optional<Deadline> nextLogin = Optional.empty();
 
@@ -76,6 +93,7 @@ final class AccessCheck {
     List<HealthIssue> run(ServerSession session, Deadline deadline) throws SQLException {
         List<HealthIssue> issues = new ArrayList<>();
         Row server = new Row(session.row(SERVER));
+        usesReservedConnections = server.number(0) > server.number(1) - server.number(2);
         if (server.number(0) >= server.number(1) - server.number(2)) {
             issues.add(
                     HealthCondition.CONNECTIONS_EXHAUSTED.issue(server.number(0) + " are open, and max_connections is "
@@ -87,12 +105,17 @@ final class AccessCheck {
         }
         Row application = new Row(session.row(
                 APPLICATION, on.settings().applicationRole(), on.settings().applicationDatabase()));
-        refusals(application).forEach(why -> issues.add(HealthCondition.CONNECTIONS_REFUSED.issue(why)));
+        refusals(session, application).forEach(why -> issues.add(HealthCondition.CONNECTIONS_REFUSED.issue(why)));
         readOnlySource(application)
                 .map(source -> HealthCondition.READ_ONLY.issue(
                         "default_transaction_read_only is on for " + role() + " in " + database() + ", set " + source))
                 .ifPresent(issues::add);
         return issues;
+    }
+
+    /** Returns whether the latest run found connections in use that are reserved for superusers. */
+    boolean usesReservedConnections() {
+        return usesReservedConnections;
     }
 
     /** Reads the files only after a reload, because an edit has no effect before that. */
@@ -125,11 +148,29 @@ final class AccessCheck {
         }
     }
 
-    private List<String> refusals(Row application) {
+    private List<String> refusals(ServerSession session, Row application) throws SQLException {
         List<String> refusals = new ArrayList<>(loginRefusal.stream().toList());
         if (rejectsAll) {
             refusals.add("no pg_hba.conf rule accepts a client");
         }
+        List<String> ofRole = roleRefusals(application);
+        List<String> ofDatabase = databaseRefusals(application);
+        if (ofRole.isEmpty() && ofDatabase.isEmpty()) {
+            return refusals;
+        }
+        Row unused = new Row(session.row(
+                UNUSED, on.settings().applicationRole(), on.settings().applicationDatabase()));
+        if (!unused.isTrue(0)) {
+            refusals.addAll(ofRole);
+        }
+        if (!unused.isTrue(0) || !unused.isTrue(1)) {
+            refusals.addAll(ofDatabase);
+        }
+        return refusals;
+    }
+
+    private List<String> roleRefusals(Row application) {
+        List<String> refusals = new ArrayList<>();
         if (application.isTrue(0)) {
             refusals.add(role() + " has NOLOGIN");
         }
@@ -139,14 +180,19 @@ final class AccessCheck {
         if (application.isTrue(2)) {
             refusals.add(role() + " has reached its CONNECTION LIMIT of " + application.number(3));
         }
+        if (application.isTrue(7)) {
+            refusals.add(role() + " lacks the CONNECT privilege on " + database());
+        }
+        return refusals;
+    }
+
+    private List<String> databaseRefusals(Row application) {
+        List<String> refusals = new ArrayList<>();
         if (application.isTrue(4)) {
             refusals.add(database() + " has ALLOW_CONNECTIONS false, or is invalid");
         }
         if (application.isTrue(5)) {
             refusals.add(database() + " has reached its CONNECTION LIMIT of " + application.number(6));
-        }
-        if (application.isTrue(7)) {
-            refusals.add(role() + " lacks the CONNECT privilege on " + database());
         }
         return refusals;
     }

@@ -24,6 +24,9 @@ import java.util.function.LongSupplier;
 public final class HealthProbe implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
+    /** Applies to the checks that write a file, parse the certificate, or list a directory of up to 82,000 files. */
+    private static final Duration FILE_INTERVAL = Duration.ofSeconds(10);
+
     private static final String SERVER = "SELECT pg_is_in_recovery(), current_setting('ssl') = 'on', "
             + TextOfFile.bytes("current_setting('ssl_cert_file')")
             + ", (SELECT backend_type = 'client backend' FROM pg_stat_activity WHERE pid = pg_backend_pid())";
@@ -31,12 +34,18 @@ public final class HealthProbe implements AutoCloseable {
     private final ServerContext on;
     private final AccessCheck access;
     private final ReplicationCheck replication;
+    private final LongSupplier nanoTime;
     private Optional<ServerSession> kept = Optional.empty();
+    private long nextFileCheck;
+    private List<HealthIssue> fileIssues = List.of();
+    private long memberSegments;
 
     public HealthProbe(ServerContext on, LongSupplier nanoTime) {
         this.on = on;
         this.access = new AccessCheck(on);
         this.replication = new ReplicationCheck(nanoTime);
+        this.nanoTime = nanoTime;
+        this.nextFileCheck = nanoTime.getAsLong();
     }
 
     /** Returns the server's volumes that are low on space. It needs no running server. */
@@ -60,8 +69,9 @@ public final class HealthProbe implements AutoCloseable {
         try {
             Row server = new Row(session.row(SERVER));
             HealthReport report = check(session, server);
-            // A session that uses one of max_wal_senders could lock out a standby.
-            kept = session.mayBeKept() && server.isTrue(3) ? Optional.of(session) : Optional.empty();
+            // A session that uses one of max_wal_senders could lock out a standby, and a reserved one the operator.
+            boolean mayBeKept = session.mayBeKept() && server.isTrue(3) && !access.usesReservedConnections();
+            kept = mayBeKept ? Optional.of(session) : Optional.empty();
             return report;
         } finally {
             if (kept.isEmpty()) {
@@ -88,13 +98,26 @@ public final class HealthProbe implements AutoCloseable {
         boolean isInRecovery = server.isTrue(0);
         List<HealthIssue> issues = new ArrayList<>(access.run(session, Deadline.in(LIMIT)));
         replication.run(session, isInRecovery).ifPresent(issues::add);
+        // A failed write is repeated at once, because one that lasts for 5 s causes a switchover.
+        boolean hasFailedWrite =
+                fileIssues.stream().anyMatch(issue -> issue.condition() == HealthCondition.VOLUME_FULL);
+        if (hasFailedWrite || nanoTime.getAsLong() - nextFileCheck >= 0) {
+            checkFiles(session, server);
+        }
+        issues.addAll(fileIssues);
+        issues.addAll(new VolumeCheck(on).full());
+        return WraparoundCheck.run(session, isInRecovery, memberSegments).and(issues);
+    }
+
+    private void checkFiles(ServerSession session, Row server) throws IOException, SQLException {
+        List<HealthIssue> issues = new ArrayList<>(new VolumeCheck(on).unwritable());
         if (server.isTrue(1)) {
             CertificateCheck.run(on.files().data().resolve(server.name(2)), Instant.now())
                     .ifPresent(issues::add);
         }
-        HealthReport report = WraparoundCheck.run(session, isInRecovery);
-        issues.addAll(new VolumeCheck(on).unwritable());
-        return report.and(issues);
+        memberSegments = WraparoundCheck.countMemberSegments(session);
+        fileIssues = issues;
+        nextFileCheck = nanoTime.getAsLong() + FILE_INTERVAL.toNanos();
     }
 
     @Override

@@ -44,12 +44,20 @@ final class VolumeCheck {
         return issues;
     }
 
+    List<HealthIssue> full() throws IOException {
+        return volumes(new HashSet<>()).stream()
+                .filter(volume -> volume.freeBytes() < FULL)
+                .map(volume -> HealthCondition.VOLUME_FULL.issue(volume.describe()))
+                .toList();
+    }
+
     /** Writes a small file, because free space shows neither a quota, nor exhausted inodes, nor a read-only file system. */
     List<HealthIssue> unwritable() throws IOException {
         List<HealthIssue> issues = new ArrayList<>();
         for (Volume volume : volumes(new HashSet<>())) {
-            Optional<String> cause = volume.freeBytes() < FULL ? Optional.of(volume.describe()) : tryWrite(volume);
-            cause.map(HealthCondition.VOLUME_FULL::issue).ifPresent(issues::add);
+            if (volume.freeBytes() >= FULL) {
+                tryWrite(volume).map(HealthCondition.VOLUME_FULL::issue).ifPresent(issues::add);
+            }
         }
         return issues;
     }

@@ -38,7 +38,6 @@ final class WraparoundCheck {
             + " current_setting('autovacuum_freeze_max_age'), current_setting('autovacuum_multixact_freeze_max_age'),"
             + " x.age, " + TextOfFile.bytes("x.datname::text") + ", m.age, " + TextOfFile.bytes("m.datname::text")
             + ", (SELECT age(oldest_xid) FROM pg_control_checkpoint()),"
-            + " (SELECT count(*) FROM pg_ls_dir('pg_multixact/members')),"
             + " current_setting('block_size')::int / 20 * 4 * 32"
             + " FROM (SELECT datname, age(datfrozenxid) AS age FROM pg_database"
             + " WHERE datconnlimit <> -2 ORDER BY 2 DESC, 1 LIMIT 1) x,"
@@ -69,12 +68,16 @@ final class WraparoundCheck {
         this.ages = new Row(session.row(AGES));
     }
 
-    static HealthReport run(ServerSession session, boolean isInRecovery) throws SQLException {
+    static long countMemberSegments(ServerSession session) throws SQLException {
+        return Long.parseLong(session.text("SELECT count(*) FROM pg_ls_dir('pg_multixact/members')"));
+    }
+
+    static HealthReport run(ServerSession session, boolean isInRecovery, long memberSegments) throws SQLException {
         WraparoundCheck check = new WraparoundCheck(session);
         List<HealthIssue> issues = new ArrayList<>();
         check.transactionIds(isInRecovery).ifPresent(issues::add);
         check.multixactIds().ifPresent(issues::add);
-        check.multixactMembers().ifPresent(issues::add);
+        check.multixactMembers(memberSegments).ifPresent(issues::add);
         return new HealthReport(true, issues, Optional.of(check.ages.number(3)), Optional.of(check.ages.number(5)));
     }
 
@@ -106,9 +109,9 @@ final class WraparoundCheck {
     }
 
     /** PostgreSQL forces autovacuum when half of the members are in use, and stops within two segments of the end. */
-    private Optional<HealthIssue> multixactMembers() throws SQLException {
-        long perSegment = ages.number(9);
-        long used = ages.number(8) * perSegment;
+    private Optional<HealthIssue> multixactMembers(long segments) throws SQLException {
+        long perSegment = ages.number(8);
+        long used = segments * perSegment;
         if (used < MEMBERS / 4 * 3) {
             return Optional.empty();
         }

@@ -182,6 +182,43 @@ class ServerHealthIT {
     }
 
     @Test
+    void a_locked_role_and_database_that_no_application_uses_are_not_reported() {
+        a.execute("CREATE DATABASE shop");
+        a.execute("ALTER ROLE app NOLOGIN");
+        assertThat(await(CONNECTIONS_REFUSED)).contains("NOLOGIN");
+
+        a.executeIn("appdb", "CREATE ROLE web LOGIN; ALTER TABLE t OWNER TO web");
+        a.execute("REVOKE CONNECT ON DATABASE appdb FROM PUBLIC, app");
+        assertThat(poll().issues()).isEmpty();
+
+        a.execute("GRANT web TO app");
+        assertThat(await(CONNECTIONS_REFUSED)).contains("NOLOGIN");
+        a.execute("REVOKE web FROM app");
+
+        a.execute("ALTER DATABASE appdb CONNECTION LIMIT 0");
+        assertThat(await(CONNECTIONS_REFUSED)).contains("CONNECTION LIMIT").doesNotContain("NOLOGIN");
+
+        a.executeIn("appdb", "DROP TABLE t");
+        a.execute("ALTER DATABASE appdb ALLOW_CONNECTIONS false");
+        assertThat(poll().issues()).isEmpty();
+
+        a.execute("DROP DATABASE shop");
+        assertThat(await(CONNECTIONS_REFUSED)).contains("ALLOW_CONNECTIONS");
+    }
+
+    @Test
+    void the_check_does_not_keep_a_connection_that_is_reserved_for_superusers() throws Exception {
+        health.close();
+        try (TakenConnections taken = TakenConnections.ofClients(a)) {
+            assertThat(await(CONNECTIONS_EXHAUSTED)).contains("98 are open");
+
+            String others = "SELECT count(*) - 1 FROM pg_stat_activity WHERE backend_type = 'client backend'";
+            servers.await(() -> a.query(others).equals(List.of("97")), () -> "97 sessions: " + a.query(others));
+            assertThat(taken.areOpen()).isTrue();
+        }
+    }
+
+    @Test
     void exhausted_connections_and_pg_hba_rules_are_reported() throws Exception {
         try (TakenConnections taken = TakenConnections.ofClients(a)) {
             assertThat(await(CONNECTIONS_EXHAUSTED)).contains("97 are open, and max_connections is 100");
