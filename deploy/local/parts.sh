@@ -47,7 +47,7 @@ all_parts() {
         left_out=''
         if ! pgbackrest_knows "$version"; then
             [[ ${only_names-} ]] || say "$(pgbackrest version) does not know PostgreSQL $version: backups are not tested with it"
-            left_out=',!*Backup*IT'
+            left_out=',!*Backup*IT,!*Restore*IT,!*Repository*IT'
         fi
         part "servers of PostgreSQL $version" -pl node-agent "${only[@]}" -Dexcluded.integration-tests=slow \
             -Dit.test='io/quorate/agent/**/*IT,!SimulationIT,!SeededBugsIT'"$left_out" \

@@ -191,7 +191,7 @@ class BackupDatabaseStatesIT {
     @Test
     @Tag("slow")
     void a_verification_does_not_connect_to_the_publisher_of_a_subscription() throws Exception {
-        try (ServerSocket publisher = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket publisher = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             node.execute("CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port=" + publisher.getLocalPort()
                     + "' PUBLICATION p WITH (connect = false)");
             node.execute("ALTER SUBSCRIPTION s ENABLE");
