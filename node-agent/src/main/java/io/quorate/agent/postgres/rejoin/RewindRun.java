@@ -26,7 +26,6 @@ import io.quorate.agent.postgres.rewind.RewindState.Stage;
 import io.quorate.agent.postgres.rewind.SavedFiles;
 import io.quorate.agent.postgres.rewind.SourceLost;
 import io.quorate.agent.postgres.rewind.SourceWal;
-import io.quorate.agent.postgres.rewind.TargetTimeline;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -207,7 +206,7 @@ public final class RewindRun {
         prepare(state, note);
         on.rejoin().reached(Boundary.BEFORE_MARKER);
         on.rejoin().begin(operation(), state.map(RewindState::text));
-        RewindProgram.Outcome outcome = runProgram(state, note);
+        RewindProgram.Outcome outcome = new RewindProgram(on, note).run(upstream, stallLimit);
         if (!outcome.mayHaveChanged()) {
             on.rejoin().end();
             saved.discard();
@@ -247,28 +246,13 @@ public final class RewindRun {
         }
         prepare(Optional.of(state), note);
         record(state.at(Stage.COPYING));
-        RewindProgram.Outcome outcome = runProgram(Optional.of(state), note);
+        RewindProgram.Outcome outcome = new RewindProgram(on, note).run(upstream, stallLimit);
         outcome.requireSuccess();
         if (!outcome.mayHaveChanged()) {
             throw new CloneRequired(
                     "cannot resume the rewind: pg_rewind finds nothing to do. This node will be cloned");
         }
         recover(Optional.of(state), note);
-    }
-
-    /** Without a state, the control file has not been saved and must not be changed. */
-    private RewindProgram.Outcome runProgram(Optional<RewindState> state, ProgressNote note)
-            throws IOException, OperationFailed, InterruptedException {
-        RewindProgram program = new RewindProgram(on, note);
-        if (state.isEmpty()) {
-            return program.run(upstream, stallLimit);
-        }
-        TargetTimeline timeline = TargetTimeline.expose(on.files(), control());
-        try {
-            return program.run(upstream, stallLimit);
-        } finally {
-            timeline.restore();
-        }
     }
 
     /** pg_rewind needs a target that was shut down cleanly; its own crash recovery would be stopped by the fence. */
