@@ -219,11 +219,8 @@ public final class ServerBackups {
     }
 
     private boolean isArchiveModeOff(Deadline deadline) {
-        try {
-            requireBackupPossible(deadline);
-            return false;
-        } catch (NotBegun off) {
-            return true;
+        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+            return session.text("SHOW archive_mode").equals("off");
         } catch (SQLException unreachable) {
             // The health check reports a server that accepts no session, and the next inspection asks again.
             return false;
@@ -323,8 +320,7 @@ public final class ServerBackups {
             if (session.text("SHOW archive_mode").equals("off")) {
                 throw new NotBegun("archive_mode is on only after a restart");
             }
-            // pgBackRest writes the name into its manifest as it is, reports success, and cannot read the manifest
-            // later.
+            // pgBackRest does not escape the name in its manifest. It reports success and cannot read the manifest.
             String oid = session.text(
                     "SELECT COALESCE(min(oid::text), '') FROM pg_database WHERE strpos(datname, chr(10)) > 0");
             if (!oid.isEmpty()) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.DumpPlan;
+import io.quorate.agent.postgres.RepositoryHealth;
 import io.quorate.agent.postgres.Timetable;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.restore.DamagedData;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -206,9 +208,13 @@ class BackupDatabaseStatesIT {
 
     @Test
     @Tag("slow")
-    void a_backup_that_pgbackrest_could_not_restore_is_refused() {
+    void a_backup_that_pgbackrest_could_not_restore_is_refused() throws Exception {
         node.execute("CREATE DATABASE \"line\nbreak\"");
 
         assertThatThrownBy(this::backUp).hasMessageContaining("contains a line break");
+
+        List<RepositoryHealth> results = new ArrayList<>();
+        backups().inspect(plan, Set.of(), results::add, LIMIT);
+        assertThat(results).extracting(RepositoryHealth::isArchiveModeOff).containsExactly(false);
     }
 }
