@@ -1,6 +1,7 @@
 package io.quorate.agent.backup;
 
 import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.postgres.ArchiveGap;
 import io.quorate.agent.postgres.RepositoryContents;
@@ -69,8 +70,7 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<String> notes) {
                 .filter(lost -> !isLossAcknowledged(health, verified))
                 .ifPresent(lost -> alarms.put(BackupAlarm.REPOSITORY_OUTDATED, lost.fault() + " is no longer in it"));
         health.externalHost()
-                .ifPresent(host -> notes.add("backups are started and expired on repository host " + host
-                        + "; Quorate monitors and verifies them"));
+                .ifPresent(host -> notes.add(Remarks.EXTERNAL_BACKUPS + host + "; Quorate monitors and verifies them"));
         return new RepositoryFindings(alarms, notes);
     }
 

@@ -34,6 +34,9 @@ public record Remarks(
     /** Begins the note about a database that is left out of dumps because it does not accept connections. */
     public static final String NOT_DUMPED = "the newest dump omits ";
 
+    /** Begins the note about a repository host on which the agent cannot start backups. */
+    public static final String EXTERNAL_BACKUPS = "backups are started and expired on repository host ";
+
     public Remarks {
         problems = List.copyOf(problems);
         notes = List.copyOf(notes);

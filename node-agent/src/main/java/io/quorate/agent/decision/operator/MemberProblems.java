@@ -1,6 +1,7 @@
 package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.decision.Wording;
+import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthCondition.Effect;
@@ -238,7 +239,9 @@ final class MemberProblems {
     private static boolean isHarmless(String note) {
         return note.contains(Remarks.IN_PROGRESS)
                 || note.startsWith(Remarks.UNPROTECTED)
-                || note.startsWith(Remarks.NOT_DUMPED);
+                || note.startsWith(Remarks.NOT_DUMPED)
+                || note.startsWith(Remarks.EXTERNAL_BACKUPS)
+                || note.startsWith(BackupAlarm.PAST_ARCHIVE_GAP.problem(""));
     }
 
     private static Stream<Finding> when(boolean isSo, Member member, String what, String remedy) {

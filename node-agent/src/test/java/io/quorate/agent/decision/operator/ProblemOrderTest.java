@@ -7,6 +7,7 @@ import static io.quorate.agent.decision.operator.TestCluster.coordinator;
 import static io.quorate.agent.decision.operator.TestCluster.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
@@ -111,15 +112,18 @@ final class ProblemOrderTest {
     }
 
     @Test
-    void a_database_that_dumps_omit_harms_no_node() {
-        String note = Remarks.NOT_DUMPED + "database \"closed\"";
+    void notes_about_dumps_and_backups_are_no_problems_with_asynchronous_replication() {
+        List<String> notes = List.of(
+                Remarks.NOT_DUMPED + "database \"closed\"",
+                Remarks.EXTERNAL_BACKUPS + "backup1",
+                BackupAlarm.PAST_ARCHIVE_GAP.problem("000000010000000000000005"));
         StatusBuilder primary =
-                StatusBuilder.primary("node-a").remarks(new Remarks(Optional.empty(), List.of(), List.of(note), false));
+                StatusBuilder.primary("node-a").remarks(new Remarks(Optional.empty(), List.of(), notes, false));
 
         assertThat(find(healthy().async().says(primary)))
-                .filteredOn(finding -> finding.what().equals(note))
+                .filteredOn(finding -> notes.contains(finding.what()))
                 .extracting(Finding::harm)
-                .containsExactly(Harm.NOTE);
+                .containsExactly(Harm.NOTE, Harm.NOTE, Harm.NOTE);
     }
 
     @Test
