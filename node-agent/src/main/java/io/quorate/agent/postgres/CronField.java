@@ -15,9 +15,12 @@ enum CronField {
     /** Sunday is both 0 and 7. */
     DAY_OF_WEEK("day of the week", 0, 7, List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat"));
 
-    /** Stored settings can also contain what earlier versions accepted: a step alone, a plus sign, and surplus separators or parts of a range. */
-    private static final Pattern ELEMENT = Pattern.compile(
-            "(?U)(?:\\*|(?=/)|(?<first>[+\\w]+)(?:-(?<last>[+\\w]+)(?:-[^/]*)?)?)(?:/(?<step>[+\\w]+)(?:/.*)?)?");
+    /**
+     * Stored settings can also contain what earlier versions accepted: a step alone, a name as the step, a plus sign, and surplus separators or
+     * parts of a range.
+     */
+    private static final Pattern ELEMENT =
+            Pattern.compile("(?U)(?:\\*|(?=/)|(?<first>[+\\w]+)(?:-(?<last>[+\\w]+))?)(?:/(?<step>[+\\w]+)(?:/.*)?)?");
 
     private final String label;
     private final int min;
@@ -36,9 +39,11 @@ enum CronField {
     /** @throws IllegalArgumentException with the reason if the text is not valid for this field */
     BitSet parse(String text) {
         BitSet values = new BitSet();
-        for (String element :
-                text.toLowerCase(Locale.ROOT).replaceFirst(",+$", "").split(",", -1)) {
-            Matcher parts = ELEMENT.matcher(element);
+        for (String element : text.toUpperCase(Locale.ROOT)
+                .toLowerCase(Locale.ROOT)
+                .replaceFirst(",+$", "")
+                .split(",", -1)) {
+            Matcher parts = ELEMENT.matcher(element.replaceFirst("^([^-]+-[^-]+)-.*", "$1"));
             if (!parts.matches()) {
                 throw invalid(element, "*, a value or a range, with an optional /step");
             }
@@ -54,12 +59,19 @@ enum CronField {
             if (first > last) {
                 throw invalid(element, "a range from the lower to the higher value");
             }
-            int increment = step == null ? 1 : number(step, 1, "a step from 1 to " + max);
+            int increment = step == null ? 1 : step(step);
             for (int value = first; value <= last; value += increment) {
                 values.set(this == DAY_OF_WEEK ? value % max : value);
             }
         }
         return values;
+    }
+
+    private int step(String text) {
+        if (names.contains(text)) {
+            return value(text) == 0 ? max : value(text);
+        }
+        return number(text, 1, "a step from 1 to " + max);
     }
 
     private int value(String text) {
@@ -73,7 +85,7 @@ enum CronField {
     }
 
     private int number(String text, int least, String expected) {
-        int number = text.matches("\\+?\\p{Nd}{1,9}") ? Integer.parseInt(text) : -1;
+        int number = text.matches("\\+?0*\\p{Nd}{1,9}") ? Integer.parseInt(text) : -1;
         if (number < least || number > max) {
             throw invalid(text, expected);
         }

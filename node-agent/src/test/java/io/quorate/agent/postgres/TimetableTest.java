@@ -108,6 +108,9 @@ class TimetableTest {
             /25 3 * * *;      2027-06-17T03:50:00Z
             0|30 1|4 * * *;   2027-06-17T04:30:00Z
             0 1 * * sun-sun;  2027-06-13T01:00:00Z
+            0 1 * * 1-5/tue;  2027-06-16T01:00:00Z
+            0 1-9/7- * * *;   2027-06-17T08:00:00Z
+            0 0000000001 * * *; 2027-06-17T01:00:00Z
             """)
     void rare_dates_and_the_forms_of_earlier_versions_are_understood(String text, Instant last) {
         assertThat(Timetable.parse(text).lastUntil(NOW, ZoneOffset.UTC)).contains(last);
