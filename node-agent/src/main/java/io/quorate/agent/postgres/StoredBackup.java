@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param walEnd up to where WAL belongs to it; empty where an old pgBackRest has made it
  * @param databaseBytes size of the data
  * @param storedBytes what it takes in the repository, besides those that it builds on
- * @param isDamaged it has invalid page checksums or lacks files, or it depends on such a file of a prior backup
+ * @param isDamaged it has invalid page checksums, lacks files or has failed verification, or it depends on a damaged file of a prior backup
  */
 public record StoredBackup(
         String label,

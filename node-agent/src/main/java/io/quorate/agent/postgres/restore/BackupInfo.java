@@ -48,6 +48,12 @@ public record BackupInfo(
     static final String DAMAGED = "quorate-damaged";
 
     /**
+     * The annotation for damage that verification cannot attribute to a file. Its value is the name of a {@link Damage}. The repository can be
+     * repaired, and later WAL can repair the data, so a successful verification removes the annotation.
+     */
+    static final String FAILED = "quorate-failed";
+
+    /**
      * The status codes for "ok", "missing stanza path", "no valid backups" and "missing stanza data". Any other code is an error, although
      * pgBackRest exits with 0.
      */
@@ -58,7 +64,9 @@ public record BackupInfo(
         MISSING_FILES("has missing or truncated files in the repository"),
         FAILED_VERIFICATION("failed verification with invalid page checksums"),
         PAGE_CHECKSUMS("has invalid page checksums"),
-        MISSING_WAL("lacks WAL that it needs to become consistent");
+        MISSING_WAL("lacks WAL that it needs to become consistent"),
+        CORRUPT_FILES("failed verification with corrupt files in the repository"),
+        CORRUPT_DATA("failed verification with damaged tables or indexes");
 
         private final String description;
 
@@ -68,6 +76,11 @@ public record BackupInfo(
 
         public String description() {
             return description;
+        }
+
+        /** Returns whether this damage is recorded in the annotation {@link #FAILED}. */
+        boolean isClearedByVerification() {
+            return this == CORRUPT_FILES || this == CORRUPT_DATA;
         }
     }
 
@@ -133,7 +146,7 @@ public record BackupInfo(
      */
     public boolean needsFullBackup() {
         return newest().flatMap(backup -> damage(backup.label()))
-                .filter(damage -> damage == Damage.MISSING_FILES || damage == Damage.FAILED_VERIFICATION)
+                .filter(Set.of(Damage.MISSING_FILES, Damage.FAILED_VERIFICATION, Damage.CORRUPT_FILES)::contains)
                 .isPresent();
     }
 
@@ -236,13 +249,21 @@ public record BackupInfo(
     /** pgBackRest also sets "error" for a backup that refers to a file with page errors in a prior backup. */
     private static Details details(JsonNode backup) {
         String marked = backup.path("annotation").path(DAMAGED).asText("").strip();
+        String failed = backup.path("annotation").path(FAILED).asText("");
+        Set<Damage> damage = new HashSet<>();
+        Stream.of(Damage.values())
+                .filter(each -> each.isClearedByVerification() && each.name().equals(failed))
+                .forEach(damage::add);
+        if (backup.path("error").asBoolean()) {
+            damage.add(Damage.PAGE_CHECKSUMS);
+        }
         return new Details(
                 segment(backup.path("archive").path("start")),
                 segment(backup.path("archive").path("stop")),
                 texts(backup.path("reference")),
                 texts(backup.path("error-list")),
                 marked.isEmpty() ? List.of() : List.of(marked.split(" +", -1)),
-                backup.path("error").asBoolean() ? Set.of(Damage.PAGE_CHECKSUMS) : Set.of());
+                Set.copyOf(damage));
     }
 
     private static List<String> texts(JsonNode array) {
@@ -289,7 +310,7 @@ public record BackupInfo(
                 end,
                 backup.path("info").path("size").asLong(),
                 backup.path("info").path("repository").path("delta").asLong(),
-                backup.path("error").asBoolean());
+                !details(backup).damage().isEmpty());
     }
 
     private static Optional<String> segment(JsonNode name) {

@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.restore.BackupInfo.Damage;
 import io.quorate.agent.process.FileTree;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,10 +61,23 @@ public final class BackupProof {
                         + server.lastSegment().orElse("the backup"));
             }
             phases.accept("reading every table");
-            return new Result(
-                    newest,
-                    new PageChecksums(server, place, tool)
-                            .verifyAfter(() -> new DataCheck(server).run(deadline), newest, deadline));
+            String checks = new PageChecksums(server, place, elsewhere(), tool)
+                    .verifyAfter(() -> new DataCheck(server).run(deadline), newest, deadline);
+            if (info.damage(newest.label())
+                    .filter(Damage::isClearedByVerification)
+                    .isPresent()) {
+                tool.annotate(newest.label(), BackupInfo.FAILED, "", deadline);
+            }
+            return new Result(newest, checks);
+        } catch (CorruptBackup | DamagedData failure) {
+            Damage damage = failure instanceof CorruptBackup ? Damage.CORRUPT_FILES : Damage.CORRUPT_DATA;
+            try {
+                tool.annotate(newest.label(), BackupInfo.FAILED, damage.name(), deadline);
+            } catch (OperationFailed e) {
+                throw new OperationFailed(
+                        failure.getMessage() + "; could not mark the backup as damaged in the repository", e);
+            }
+            throw failure;
         } finally {
             tidy();
         }

@@ -6,12 +6,14 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.PostgresPrograms;
 import io.quorate.agent.process.ProgramRun;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Verifies the checksum of every page of a restored backup. {@code pg_dumpall} reads no indexes, and pgBackRest does not report every
@@ -20,13 +22,21 @@ import java.util.regex.Pattern;
 final class PageChecksums {
     private static final int MAX_FILES = 1_000;
 
+    /** Matches the directories that pg_checksums reads, relative to the data directory or to the directory of the tablespaces. */
+    private static final Pattern RELATION_DIRECTORY = Pattern.compile("global|base(/.*)?|[^/]+/PG_[0-9_]+(/.*)?");
+
+    private static final Pattern POSTGRES_FILE =
+            Pattern.compile("[0-9]+(_fsm|_vm|_init)?(\\.[1-9][0-9]*)?|PG_VERSION|pg_control|pg_filenode\\.map");
+
     private final ScratchServer server;
     private final Path data;
+    private final Path tablespaces;
     private final PgBackRest tool;
 
-    PageChecksums(ScratchServer server, Path data, PgBackRest tool) {
+    PageChecksums(ScratchServer server, Path data, Path tablespaces, PgBackRest tool) {
         this.server = server;
         this.data = data;
+        this.tablespaces = tablespaces;
         this.tool = tool;
     }
 
@@ -65,6 +75,8 @@ final class PageChecksums {
             return "pages were not checked for damage, because the cluster has no data checksums";
         }
         server.stop(deadline);
+        removeForeignFiles(data);
+        removeForeignFiles(tablespaces);
         Pattern relation =
                 Pattern.compile(Pattern.quote(data + "/") + "((?:base|global|pg_tblspc)/[A-Za-z0-9_./]*[0-9a-z])");
         Set<String> files = new ConcurrentSkipListSet<>();
@@ -88,5 +100,26 @@ final class PageChecksums {
             throw new OperationFailed(finding + "; could not mark it as damaged in the repository", e);
         }
         throw new OperationFailed(finding);
+    }
+
+    /**
+     * Removes the files that PostgreSQL ignores but pg_checksums fails on, such as {@code base/5/16390.bak}. Symbolic links are not followed,
+     * so only the restored copy is changed.
+     */
+    private static void removeForeignFiles(Path root) throws IOException {
+        List<Path> foreign;
+        try (Stream<Path> files =
+                Files.find(root, Integer.MAX_VALUE, (file, attributes) -> attributes.isRegularFile())) {
+            foreign = files.filter(file -> !POSTGRES_FILE
+                            .matcher(String.valueOf(file.getFileName()))
+                            .matches())
+                    .filter(file -> RELATION_DIRECTORY
+                            .matcher(String.valueOf(root.relativize(file).getParent()))
+                            .matches())
+                    .toList();
+        }
+        for (Path file : foreign) {
+            Files.delete(file);
+        }
     }
 }

@@ -47,6 +47,9 @@ public final class PgBackRest {
     /** Its exit code when it finds no server that it needs. */
     private static final int NO_SERVER = 56;
 
+    /** The exit codes for a wrong checksum, and for a file that cannot be decompressed, parsed or decrypted. */
+    private static final Set<Integer> CORRUPT_FILE = Set.of(26, 29, 95);
+
     /** With several repositories, newer versions print one line for each. */
     private static final Pattern CURRENT_VALUE = Pattern.compile("(?m)^current:(?: |\\n +repo1: )(.+)$");
 
@@ -203,10 +206,15 @@ public final class PgBackRest {
                 deadline);
         for (Map.Entry<String, List<String>> holder : byHolder.entrySet()) {
             String names = holder.getValue().stream().limit(MAX_FILES_MARKED).collect(Collectors.joining(" "));
-            List<String> more =
-                    List.of("--repo=1", "--set=" + holder.getKey(), "--annotation=" + BackupInfo.DAMAGED + "=" + names);
-            require("annotate", run("annotate", more, phase -> {}, deadline));
+            annotate(holder.getKey(), BackupInfo.DAMAGED, names, deadline);
         }
+    }
+
+    /** Sets an annotation of a backup. An empty value removes it. */
+    void annotate(String label, String key, String value, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        List<String> more = List.of("--repo=1", "--set=" + label, "--annotation=" + key + "=" + value);
+        require("annotate", run("annotate", more, phase -> {}, deadline));
     }
 
     /** Creates the stanza for this node's database system. The caller decides whether that is allowed: see {@link StanzaRecord}. */
@@ -283,7 +291,8 @@ public final class PgBackRest {
             return;
         }
         Optional<Integer> count = plan.kept(info.areAllOwn());
-        List<String> more = new ArrayList<>();
+        // Without --repo, pgBackRest would also expire backups in other repositories, which Quorate does not inspect.
+        List<String> more = new ArrayList<>(List.of("--repo=1"));
         if (info.backups().stream().anyMatch(StoredBackup::isDamaged)) {
             Optional<Retention> policy = count.isPresent()
                     ? Optional.of(new Retention(count.get(), false))
@@ -293,7 +302,7 @@ public final class PgBackRest {
             }
             count = Optional.of(policy.get().fullBackupsToKeep(info.backups(), Instant.now()));
             // The policies for WAL and for differential backups would count damaged backups too.
-            more.addAll(List.of("--repo=1", "--reset-repo1-retention-diff", "--repo1-retention-archive-type=full"));
+            more.addAll(List.of("--reset-repo1-retention-diff", "--repo1-retention-archive-type=full"));
             more.add("--repo1-retention-archive=" + count.get());
         }
         count.ifPresent(
@@ -361,7 +370,11 @@ public final class PgBackRest {
         // Of its own file: they would leave databases empty.
         all.addAll(List.of("--reset-db-include", "--reset-db-exclude"));
         all.addAll(more);
-        require("restore", run("restore", all, phases, deadline));
+        ProgramRun run = run("restore", all, phases, deadline);
+        if (!run.isTimedOut() && CORRUPT_FILE.contains(run.exitCode())) {
+            throw new CorruptBackup(failure("restore", run));
+        }
+        require("restore", run);
     }
 
     private List<String> server(Deadline deadline) throws OperationFailed {
@@ -416,16 +429,18 @@ public final class PgBackRest {
     }
 
     private static void require(String command, ProgramRun run) throws OperationFailed {
-        if (run.isSuccess()) {
-            return;
+        if (!run.isSuccess()) {
+            throw new OperationFailed(failure(command, run));
         }
+    }
+
+    private static String failure(String command, ProgramRun run) {
         String words = run.output()
                 .lines()
                 .filter(line -> line.contains("ERROR:") || line.contains("HINT:"))
                 .map(line -> line.replaceFirst(".*?(ERROR|HINT): *", "").strip())
                 .distinct()
                 .collect(Collectors.joining("; "));
-        throw new OperationFailed(
-                "pgbackrest " + command + ": " + (words.isEmpty() || run.isTimedOut() ? run.summary() : words));
+        return "pgbackrest " + command + ": " + (words.isEmpty() || run.isTimedOut() ? run.summary() : words);
     }
 }

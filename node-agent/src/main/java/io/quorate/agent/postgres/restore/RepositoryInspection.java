@@ -189,7 +189,7 @@ public final class RepositoryInspection {
         List<String> files = switch (damage) {
             case PAGE_CHECKSUMS -> tool.filesWithPageErrors(backup, deadline);
             case FAILED_VERIFICATION -> info.filesThatFailedVerification(backup.label());
-            case MISSING_FILES, MISSING_WAL -> List.of();
+            case MISSING_FILES, MISSING_WAL, CORRUPT_FILES, CORRUPT_DATA -> List.of();
         };
         return backup.label() + " " + damage.description() + (files.isEmpty() ? "" : " in " + abbreviate(files));
     }

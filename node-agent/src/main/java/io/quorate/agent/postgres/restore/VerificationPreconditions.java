@@ -35,7 +35,7 @@ public final class VerificationPreconditions {
     }
 
     /**
-     * Checks that the newest backup is a sound backup of this node's database system, and waits until the archive has every segment that
+     * Checks that the newest backup belongs to this node's database system and has no permanent damage, and waits until the archive has every segment that
      * this node's server had completed at the start.
      *
      * @param limit shortens the wait for an archive that does not advance
@@ -49,7 +49,9 @@ public final class VerificationPreconditions {
                 .orElseThrow(
                         () -> new NotBegun(
                                 "this node sees no backup in the repository for the current data: there is none yet, or the nodes do not share the repository"));
-        if (newest.isDamaged()) {
+        if (info.damage(newest.label())
+                .filter(damage -> !damage.isClearedByVerification())
+                .isPresent()) {
             throw new NotBegun("backup " + RepositoryInspection.describe(tool, info, newest, deadline));
         }
         Lsn position = position(control, deadline);

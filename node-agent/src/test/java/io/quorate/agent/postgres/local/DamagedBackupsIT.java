@@ -8,6 +8,8 @@ import io.quorate.agent.postgres.RepositoryHealth;
 import io.quorate.agent.postgres.StoredBackup;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -124,8 +126,83 @@ class DamagedBackupsIT {
 
     @Test
     @Tag("slow")
-    void verification_reports_that_the_cluster_has_no_checksums() throws Exception {
-        server.start("");
+    void a_backup_with_a_corrupt_file_in_the_repository_does_not_count_for_retention() throws Exception {
+        server.start("repo1-retention-full=2\nrepo1-bundle=y\njob-retry=0\n");
+        assertThat(server.backUp("full")).isNotEmpty();
+        assertThat(server.backUp("full")).isNotEmpty();
+        Path bundle = server.file("backup/test/" + server.list().get(1).label() + "/bundle", "1");
+        byte[] intact = Files.readAllBytes(bundle);
+        Files.write(bundle, new byte[intact.length]);
+
+        assertThatThrownBy(server::verify).hasMessageContaining("pgbackrest restore");
+        assertThat(server.inspect().damage())
+                .hasValueSatisfying(text -> assertThat(text).contains("corrupt files"));
+
+        Files.write(bundle, intact);
+        assertThat(server.verify()).contains("read every table");
+        assertThat(server.list()).as("the file was repaired").noneMatch(StoredBackup::isDamaged);
+
+        Files.write(bundle, new byte[intact.length]);
+        assertThatThrownBy(server::verify).hasMessageContaining("pgbackrest restore");
+        assertThat(server.backUp("incr")).contains("F; no backup expires");
+        assertThat(server.verify()).contains("read every table");
+        assertThat(server.backUp("incr")).endsWith("I");
+        assertThat(server.list()).extracting(StoredBackup::isDamaged).containsExactly(false, true, false, false);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_copy_of_a_relation_file_in_the_data_directory_is_no_damage() throws Exception {
+        server.start("repo1-bundle=y\n");
+        server.primary.execute("CREATE TABLESPACE other LOCATION '" + server.directory("other") + "'");
+        server.primary.execute("ALTER INDEX t_pkey SET TABLESPACE other; CHECKPOINT");
+        for (String path :
+                server.primary.query("SELECT pg_relation_filepath(r) FROM unnest('{t,t_pkey}'::regclass[]) r")) {
+            server.run(
+                    "cp",
+                    server.primary.dataFile(path).toString(),
+                    server.primary.dataFile(path + ".bak").toString());
+        }
+        assertThat(server.backUp("full")).isNotEmpty();
+
+        assertThat(server.verify()).contains("all page checksums are valid");
+
+        String index =
+                server.primary.query("SELECT pg_relation_filepath('t_pkey')").get(0);
+        assertThat(server.primary.dataFile(index + ".bak")).exists();
+    }
+
+    @Test
+    @Tag("slow")
+    void expiry_leaves_other_repositories_alone() throws Exception {
+        Path second = server.directory("second");
+        server.start("repo1-bundle=y\nrepo2-bundle=y\nrepo1-retention-full=1\nrepo2-path=" + second + "\n");
+        for (int i = 0; i < 2; i++) {
+            server.run(
+                    "pgbackrest",
+                    "backup",
+                    "--stanza=test",
+                    "--config=" + server.config,
+                    "--repo=2",
+                    "--type=full",
+                    "--start-fast",
+                    "--pg1-path=" + server.primary.settings().data(),
+                    "--pg1-socket-path=" + server.primary.settings().state().resolve("socket"),
+                    "--pg1-user=" + server.primary.settings().superuser(),
+                    "--pg1-port=" + server.primary.settings().port());
+        }
+        server.configure("repo2-retention-full=1\n");
+
+        assertThat(server.backUp("full")).isNotEmpty();
+
+        assertThat(second.resolve("backup/test").toFile().list((directory, name) -> name.endsWith("F")))
+                .hasSize(2);
+    }
+
+    @Test
+    @Tag("slow")
+    void without_checksums_verification_says_so_and_still_marks_a_backup_with_an_unreadable_table() throws Exception {
+        server.start("repo1-bundle=y\n");
         server.primary.done(server.primary.server().stopFast(BackedUpServer.LIMIT));
         assertThat(server.primary
                         .byHand(
@@ -140,5 +217,12 @@ class DamagedBackupsIT {
         assertThat(server.backUp("full")).isNotEmpty();
 
         assertThat(server.verify()).contains("the cluster has no data checksums");
+
+        Path table = server.primary.dataFile(
+                server.primary.query("SELECT pg_relation_filepath('t')").get(0));
+        Files.writeString(table, "x".repeat(100), StandardOpenOption.WRITE);
+        assertThat(server.backUp("full")).isNotEmpty();
+        assertThatThrownBy(server::verify).hasMessageContaining("invalid page");
+        assertThat(server.list()).extracting(StoredBackup::isDamaged).containsExactly(false, true);
     }
 }
