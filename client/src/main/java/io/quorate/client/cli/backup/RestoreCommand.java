@@ -151,11 +151,14 @@ public final class RestoreCommand implements Callable<Integer> {
                             "there is no primary. Where no node can become one, found the cluster anew on the backup: 'quorate-agent restore'"));
         }
         Timeouts since = Timeouts.of(CHECK);
-        Outcome<UpgradeProgress> check = client.upgrade(
-                done.value(),
-                wanted.request(true),
-                progress -> tell(progress, since),
-                invocation.atLeast(wanted.needsSearch() ? LONGEST : CHECK));
+        // The agent lists the whole repository, which can take longer than any fixed limit.
+        Outcome<UpgradeProgress> check = invocation
+                .progressWaitAtLeast(wanted.needsSearch() ? LONGEST : CHECK)
+                .call(
+                        client,
+                        done.value().getPrimary(),
+                        timeout -> client.upgrade(
+                                done.value(), wanted.request(true), progress -> tell(progress, since), timeout));
         if (check instanceof Outcome.Invalid<UpgradeProgress> invalid && wanted.needsCurrentAgent()) {
             return new Trial(
                     status,
