@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -89,6 +90,22 @@ public final class HistoryFiles {
         try (InputStream content = Files.newInputStream(file)) {
             String begin = new String(content.readNBytes(NOWHERE.length()), StandardCharsets.ISO_8859_1);
             return begin.isEmpty() || begin.equals(NOWHERE);
+        }
+    }
+
+    /**
+     * Repairs the history file that a recovery has just written. PostgreSQL starts it with a copy of the parent's file, and if that is a
+     * placeholder, the new file would pass for one too.
+     */
+    public void removeInheritedPlaceholder() throws IOException {
+        Map.Entry<Long, Boolean> newest = present().lastEntry();
+        if (newest != null && newest.getValue()) {
+            Timeline timeline = new Timeline(newest.getKey());
+            String text = Files.readString(file(timeline), StandardCharsets.ISO_8859_1);
+            String ownEntries = text.substring(text.indexOf('\n') + 1).stripLeading();
+            if (!ownEntries.isEmpty()) {
+                write(timeline, ownEntries);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.RecoveryResult;
 import io.quorate.agent.postgres.RestorePoint;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.StanzaMissing;
 import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.Deadline;
@@ -43,6 +44,10 @@ public final class FreshRestore {
             return ActionResult.done(restore(phases, Deadline.afterIdleProgram(LONGEST_STALL)));
         } catch (OperationFailed e) {
             return ActionResult.failed("restore: " + e.getMessage());
+        } catch (StanzaMissing e) {
+            return ActionResult.failed("restore: stanza \"" + point.plan().stanza() + "\" does not exist in "
+                    + point.plan().repository().orElse("the repository")
+                    + ". Mount the repository, and name it with --repository and the old cluster with --stanza");
         } catch (IOException e) {
             return ActionResult.failed("restore: " + e);
         }

@@ -46,6 +46,15 @@ final class ArchivedFiles implements AutoCloseable {
     private final Deque<Path> cached = new ArrayDeque<>();
     private int version;
 
+    /** Reports that pgBackRest could not return one file, which says nothing about the others. */
+    static final class Unreadable extends OperationFailed {
+        private static final long serialVersionUID = 1L;
+
+        Unreadable(String name, String cause) {
+            super(name + " cannot be read from the archive: " + cause.strip().replaceAll("\\s+", " "));
+        }
+    }
+
     private ArchivedFiles(ServerContext on, BackupPlan plan, long system, Optional<Path> local, Deadline deadline) {
         this.on = on;
         this.plan = plan;
@@ -151,7 +160,8 @@ final class ArchivedFiles implements AutoCloseable {
             command.addAll(List.of("--pg1-path=" + identity(), name, copy.toString()));
             ProgramRun run = on.programs().other(command, deadline, line -> {});
             if (!run.isSuccess()) {
-                throw new OperationFailed(name + " cannot be read from the archive: pgbackrest " + run.summary());
+                Files.deleteIfExists(copy);
+                throw new Unreadable(name, "pgbackrest " + run.summary());
             }
             cached.addLast(copy);
         }

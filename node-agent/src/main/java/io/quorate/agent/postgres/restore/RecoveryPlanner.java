@@ -32,6 +32,7 @@ final class RecoveryPlanner {
     private final Optional<Running> running;
     private final Archive archive;
     private final List<String> warnings = new ArrayList<>();
+    private List<String> skipped = List.of();
 
     /** The database system and the timeline of the primary. */
     record Running(long system, Timeline timeline) {}
@@ -106,6 +107,7 @@ final class RecoveryPlanner {
             if (gap.isPresent()) {
                 throw outOfReach(wal, lineage, backup, gap);
             }
+            warnings.addAll(wal.unreadable().values());
             return planned(backup, Optional.of(lineage), Optional.empty());
         }
     }
@@ -155,6 +157,8 @@ final class RecoveryPlanner {
                 throw noBackup("backup " + earlier.get(0).label() + " contains commits from after that time");
             }
             StoredBackup backup = newestSound(usable);
+            // This comes first, so that a segment that it cannot read counts as a gap.
+            Optional<WalRecord> resumption = choice.resumption(lineage, time);
             Optional<Lsn> gap = gapAfter(wal, lineage, backup);
             // The primary commits a transaction before it stops, so its own lineage always extends beyond the target.
             boolean isOpenEnded = gap.isEmpty() && running.equals(Optional.of(new Running(system, lineage.timeline())));
@@ -164,10 +168,10 @@ final class RecoveryPlanner {
                             .isEmpty()) {
                 throw outOfReach(wal, lineage, backup, gap);
             }
-            Optional<WalRecord> resumption = choice.resumption(lineage, time);
             if (resumption.isPresent()) {
                 requireContinuity(wal, lineage, backup, resumption.get(), time);
             }
+            warnings.addAll(wal.unreadable().values());
             return planned(backup, Optional.of(lineage), Optional.empty());
         }
     }
@@ -273,6 +277,7 @@ final class RecoveryPlanner {
             if (!search.isComplete()) {
                 warnings.add("a part of the WAL archive is missing or invalid and could not be searched");
             }
+            warnings.addAll(wal.unreadable().values());
             return matches.stream()
                     .map(match -> new Found(system, match, leadingTo(match, system, candidates)))
                     .toList();
@@ -354,7 +359,7 @@ final class RecoveryPlanner {
         if (point.backup().isPresent()) {
             return usable.get(0);
         }
-        List<String> skipped = usable.stream()
+        skipped = usable.stream()
                 .takeWhile(StoredBackup::isDamaged)
                 .map(StoredBackup::label)
                 .toList();
@@ -377,8 +382,7 @@ final class RecoveryPlanner {
             throws IOException, OperationFailed, InterruptedException {
         String last = wal.lastSegment(lineage).orElse("the backup");
         String cause = gap.isPresent()
-                ? "the archive has a gap: segment " + wal.segmentName(lineage, gap.get())
-                        + " is missing, and the WAL goes up to " + last
+                ? gapCause(wal, wal.segmentName(lineage, gap.get()), last)
                 : "the WAL of timeline " + lineage.timeline() + " ends with segment " + last
                         + " and has no commit at or after that time, so it may lack earlier commits";
         boolean isReplaced = gap.isEmpty()
@@ -387,7 +391,16 @@ final class RecoveryPlanner {
                         .anyMatch(other -> wasInUse(other, backup, Instant.MAX));
         return new NotBegun(point + " cannot be restored: " + cause
                 + (isReplaced ? "; the data that replaced these have no backup that ends before that time" : "")
-                + lastReachable(wal, lineage, backup, gap.orElse(Lineage.END)));
+                + lastReachable(wal, lineage, backup, gap.orElse(Lineage.END))
+                + (gap.isEmpty() || skipped.isEmpty()
+                        ? ""
+                        : "; the later backup " + skipped.get(0) + " is damaged: --backup " + skipped.get(0)
+                                + " restores from it together with its damage"));
+    }
+
+    private static String gapCause(SystemWal wal, String segment, String last) {
+        return "the archive has a gap: segment "
+                + wal.unreadable().getOrDefault(segment, segment + " is missing, and the WAL goes up to " + last);
     }
 
     /** Returns a hint with the options that restore everything before this location. */

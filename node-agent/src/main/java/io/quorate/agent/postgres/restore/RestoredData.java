@@ -245,6 +245,7 @@ public final class RestoredData {
             throws IOException, OperationFailed, InterruptedException {
         setTarget(plan, lineage);
         server.serve(supply, point + " cannot be reached with the WAL in the archive", deadline);
+        new HistoryFiles(files.data()).removeInheritedPlaceholder();
         RecoveryEnd end = RecoveryEnd.of(
                 files,
                 server.programs(deadline).controlData(files.data(), deadline).walSegmentBytes());

@@ -12,21 +12,31 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Answers questions about the timelines and records in the WAL of one database system. It reads only the segments that a question needs. */
+/**
+ * Answers questions about the timelines and records in the WAL of one database system. It reads only the segments that a question needs.
+ * A segment that turns out to be unreadable counts as missing from then on, so that it does not prevent a restore to an earlier target.
+ */
 final class SystemWal implements AutoCloseable {
+    /** More failures than this indicate a fault of the repository, not of single files. */
+    private static final int MAX_UNREADABLE = 10;
+
     private final ArchivedFiles files;
     private final Map<Lineage, NavigableSet<Long>> segments = new HashMap<>();
+    private final Map<String, String> unreadable = new TreeMap<>();
     private long segmentBytes;
     private String openName = "";
     private @Nullable FileChannel open;
@@ -76,15 +86,42 @@ final class SystemWal implements AutoCloseable {
     }
 
     long segmentBytes() throws IOException, OperationFailed, InterruptedException {
-        if (segmentBytes == 0) {
-            String name = files.names().descendingSet().stream()
-                    .filter(each -> !each.endsWith(TimelineHistory.SUFFIX))
-                    .findFirst()
-                    .orElseThrow(() -> new OperationFailed("the archive has no WAL for this backup"));
-            segmentBytes = ArchivedFiles.segmentBytes(files.get(name), name)
-                    .orElseThrow(() -> new OperationFailed(name + " in the archive is not a valid WAL segment"));
+        if (segmentBytes != 0) {
+            return segmentBytes;
         }
-        return segmentBytes;
+        for (String name : files.names().descendingSet()) {
+            Optional<Path> file = name.endsWith(TimelineHistory.SUFFIX) ? Optional.empty() : fetch(name);
+            if (file.isPresent()) {
+                segmentBytes = ArchivedFiles.segmentBytes(file.get(), name).orElse(0L);
+                if (segmentBytes != 0) {
+                    return segmentBytes;
+                }
+                markUnreadable(name, new ArchivedFiles.Unreadable(name, "it is not a valid WAL segment"));
+            }
+        }
+        throw new OperationFailed(
+                unreadable.values().stream().findFirst().orElse("the archive has no WAL for this backup"));
+    }
+
+    /** Returns a message for each segment that could not be read so far, by the name of the segment. */
+    Map<String, String> unreadable() {
+        return Collections.unmodifiableMap(unreadable);
+    }
+
+    private Optional<Path> fetch(String segment) throws IOException, OperationFailed, InterruptedException {
+        try {
+            return unreadable.containsKey(segment) ? Optional.empty() : Optional.of(files.get(segment));
+        } catch (ArchivedFiles.Unreadable e) {
+            markUnreadable(segment, e);
+            return Optional.empty();
+        }
+    }
+
+    private void markUnreadable(String segment, OperationFailed failure) throws OperationFailed {
+        if (unreadable.size() == MAX_UNREADABLE) {
+            throw failure;
+        }
+        unreadable.put(segment, String.valueOf(failure.getMessage()));
     }
 
     /** Returns the name of the segment with this location. The segment in which a timeline begins is read from that timeline. */
@@ -98,8 +135,15 @@ final class SystemWal implements AutoCloseable {
         NavigableSet<Long> found = segments.get(lineage);
         if (found == null) {
             found = new TreeSet<>();
-            for (String name : files.names()) {
-                if (!name.endsWith(TimelineHistory.SUFFIX)) {
+            for (Timeline timeline : lineage.timelines()) {
+                // The names of a timeline's segments sort after that of its history file, and before that of the next
+                // one.
+                String history = TimelineHistory.fileName(timeline);
+                for (String name : files.names().tailSet(history, false)) {
+                    if (name.endsWith(TimelineHistory.SUFFIX)
+                            || !WalSegments.timeline(name).equals(timeline)) {
+                        break;
+                    }
                     Lsn start = WalSegments.start(name, segmentBytes());
                     if (segmentName(lineage, start).equals(name)) {
                         found.add(start.value());
@@ -120,11 +164,12 @@ final class SystemWal implements AutoCloseable {
         return all.isEmpty() ? Optional.empty() : Optional.of(segmentName(lineage, new Lsn(all.last())));
     }
 
-    /** Returns the start of the first missing segment at or after this location, if later segments exist. */
+    /** Returns the start of the first segment at or after this location that is known to be unreadable, or is missing before later ones. */
     Optional<Lsn> gapAfter(Lineage lineage, Lsn from) throws IOException, OperationFailed, InterruptedException {
         long expected = segmentStart(from);
         for (long start : segments(lineage).tailSet(expected, true)) {
-            if (start != expected) {
+            if (start != expected
+                    || (!unreadable.isEmpty() && unreadable.containsKey(segmentName(lineage, new Lsn(start))))) {
                 return Optional.of(new Lsn(expected));
             }
             expected += segmentBytes();
@@ -220,7 +265,14 @@ final class SystemWal implements AutoCloseable {
     private boolean continuesAfter(Timeline timeline, Lsn left)
             throws IOException, OperationFailed, InterruptedException {
         Predicate<WalRecord> isOwn = record -> record.isCommit() || record.kind() == WalRecord.Kind.RESTORE_POINT;
-        return first(new Lineage(timeline, List.of()), left, Lineage.END, isOwn).isPresent();
+        Lineage alone = new Lineage(timeline, List.of());
+        if (first(alone, left, Lineage.END, isOwn).isPresent()) {
+            return true;
+        }
+        // An unreadable segment may contain commits.
+        String atFork = segmentName(alone, left);
+        return unreadable.keySet().stream()
+                .anyMatch(name -> WalSegments.timeline(name).equals(timeline) && name.compareTo(atFork) >= 0);
     }
 
     private boolean read(Lineage lineage, long address, ByteBuffer page)
@@ -233,7 +285,11 @@ final class SystemWal implements AutoCloseable {
         FileChannel file = open;
         if (file == null || !name.equals(openName)) {
             closeSegment();
-            file = FileChannel.open(files.get(name));
+            Optional<Path> copy = fetch(name);
+            if (copy.isEmpty()) {
+                return false;
+            }
+            file = FileChannel.open(copy.get());
             open = file;
             openName = name;
         }

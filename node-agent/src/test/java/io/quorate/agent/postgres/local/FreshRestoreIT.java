@@ -123,6 +123,14 @@ class FreshRestoreIT {
                 () -> segment + " is archived");
     }
 
+    private Path archived(String prefix) throws IOException {
+        try (Stream<Path> all = Files.walk(repository.resolve("archive"))) {
+            return all.filter(file -> String.valueOf(file.getFileName()).startsWith(prefix))
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
     private RestorePoint to(String target) {
         return RestorePoint.of(plan, target);
     }
@@ -388,14 +396,67 @@ class FreshRestoreIT {
         assertThat(assertRestores(to("latest"), "1 2 3 4")).contains("unlogged tables are empty");
         assertThat(Files.readString(host.dataFile("postgresql.auto.conf"))).doesNotContain("recovery_end_command");
 
-        try (Stream<Path> all = Files.walk(repository)) {
-            Files.delete(all.filter(file -> String.valueOf(file.getFileName()).startsWith(missing + "-"))
-                    .findFirst()
-                    .orElseThrow());
-        }
+        Files.delete(archived(missing + "-"));
         String refusal = refusal(to(inGap));
         assertThat(refusal).contains("the archive has a gap: segment " + missing);
         assertRestores(to(refusal.replaceFirst("(?s).*--to (lsn:\\S+).*", "$1")), "1 2");
         assertRestores(to(first), "1");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_damaged_segment_after_the_target_does_not_prevent_the_restore() throws Exception {
+        String backup = backUp("full");
+        String first = insert(1);
+        String xid = inTransaction("INSERT INTO public.t VALUES (2)", "COMMIT");
+        archive();
+        String inDamaged = insert(3);
+        insert(4);
+        String damaged = archive();
+        try (FileChannel file = FileChannel.open(archived(damaged + "-"), StandardOpenOption.WRITE)) {
+            file.truncate(100);
+        }
+
+        assertThat(assertRestores(to(first), "1")).contains("warning: " + damaged + " cannot be read");
+        assertRestores(to("xid:" + xid), "1");
+        assertRestores(to(backup), "");
+        assertThat(refusal(to(inDamaged))).contains(damaged + " cannot be read", "--to lsn:");
+        assertThat(refusal(to("latest"))).contains(damaged + " cannot be read");
+    }
+
+    /** PostgreSQL archives a history file only at the promotion, so an archive that was set up later does not have it. */
+    @Test
+    @Tag("slow")
+    void an_archive_without_the_history_file_of_the_backup_can_be_restored_repeatedly() throws Exception {
+        backUp("full");
+        String first = insert(1);
+        insert(2);
+        archive();
+        Files.delete(archived("00000002.history"));
+
+        assertThat(assertRestores(to(first), "1")).contains("on timeline 2");
+        assertThat(Files.readString(host.dataFile("pg_wal/00000003.history"))).startsWith("2\t");
+        assertRestores(to(goOnWith(11, 12)), "1 11");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_refusal_names_the_remedy_for_a_wrong_stanza_and_for_a_gap_before_a_damaged_backup() throws Exception {
+        backUp("full");
+        insert(1);
+        String missing = archive();
+        String damaged = backUp("full");
+        insert(2);
+        archive();
+        Files.delete(archived(missing + "-"));
+        Files.delete(repository.resolve("backup/test/" + damaged + "/backup.manifest"));
+        Files.delete(repository.resolve("backup/test/" + damaged + "/backup.manifest.copy"));
+
+        assertThat(refusal(to("latest"))).contains("the archive has a gap", "--backup " + damaged);
+        BackupPlan other = BackupPlan.of(Map.of("backup.stanza", "other", "backup.repository", repository.toString()))
+                .orElseThrow();
+        assertThat(refusal(RestorePoint.of(other, "latest")))
+                .contains("stanza \"other\" does not exist", "--stanza")
+                .doesNotContain("io.quorate", "--create-stanza");
     }
 }
