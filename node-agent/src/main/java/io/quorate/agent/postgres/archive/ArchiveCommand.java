@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.archive;
 
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The placeholders of archive_command (manual, section 26.3.1), and what its failure tells. Pure. */
 final class ArchiveCommand {
@@ -24,25 +24,42 @@ final class ArchiveCommand {
     /** An absolute path that the shell does not expand, bare or in quotes. */
     private static final String PATH = "(/[\\w/.,:=+@%-]+|\"/[^\"$`\\\\]+\"|'/[^']+')";
 
-    /** The commands that copy a file into a directory and do nothing else. The first group is the destination. */
-    private static final List<Pattern> COPIES = List.of(
-            // The PostgreSQL manual's, also with a temporary file or with gzip.
-            Pattern.compile("(?:test|\\[) +! +-[ef] +" + PATH + "(?: +])? *&& *(?:cp|gzip) [^;&|]*%p[^;&|]*"
-                    + "(?:&& *(?:mv|sync|chmod) [^;&|]*)*"),
-            // That of deploy/docs/backup.md, which ends by comparing.
-            Pattern.compile("test -f " + PATH + " \\|\\| \\{[^}]*}; cmp %p \\1(?: && sync [^;&|]*)?"));
+    /** The command of the PostgreSQL manual, also with a temporary file or with gzip. The first group is the path that it tests. */
+    private static final Pattern REFUSING_COPY = Pattern.compile("(?:test|\\[) +! +-[ef] +" + PATH
+            + "(?: +])? *&& *(?:cp|gzip) [^;&|]*%p[^;&|]*(?:&& *(?:mv|sync|chmod) [^;&|]*)*");
+
+    /** The command of deploy/docs/backup.md, which ends by comparing. The first group is the destination. */
+    private static final Pattern COMPARING_COPY =
+            Pattern.compile("test -f " + PATH + " \\|\\| \\{[^}]*}; cmp %p \\1(?: && sync [^;&|]*)?");
 
     private ArchiveCommand() {}
 
     /** Returns the path at which the command stores a file, as a word for the shell, or nothing if the command has an unknown form. */
     static Optional<String> destination(String command, String name) {
-        return COPIES.stream()
+        return Stream.of(REFUSING_COPY, COMPARING_COPY)
                 .map(pattern -> pattern.matcher(command.strip()))
                 .filter(Matcher::matches)
+                .filter(copy -> copy.pattern().equals(COMPARING_COPY) || endsUpAt(command, copy.group(1)))
                 .map(copy -> copy.group(1))
                 .filter(path -> path.contains("%f") && !path.contains("%p"))
                 .map(path -> of(path, "", name))
                 .findFirst();
+    }
+
+    /** Returns whether the last step that writes the file writes it to this path. Otherwise a file there does not show that it is archived. */
+    private static boolean endsUpAt(String command, String path) {
+        String last = Stream.of(unquoted(command).split("&&", -1))
+                .map(String::strip)
+                .filter(step -> step.startsWith("cp ") || step.startsWith("gzip ") || step.startsWith("mv "))
+                .reduce("", (earlier, later) -> later);
+        String file = unquoted(path);
+        boolean isCopiedIntoDirectory =
+                last.startsWith("cp ") && (last + (last.endsWith("/") ? "%f" : "/%f")).endsWith(" " + file);
+        return last.endsWith(" " + file) || last.endsWith(">" + file) || isCopiedIntoDirectory;
+    }
+
+    private static String unquoted(String text) {
+        return text.replace("'", "").replace("\"", "");
     }
 
     /**

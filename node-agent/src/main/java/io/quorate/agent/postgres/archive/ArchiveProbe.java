@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * Checks whether the archive has a file, if the form of {@code archive_command} shows how to. The exit code of a command that refuses an existing
- * file does not distinguish that from an outage. The checks only read the archive, and run as PostgreSQL's user.
+ * file does not distinguish that from an outage. The checks change nothing in the archive, and run as PostgreSQL's user.
  */
 final class ArchiveProbe {
     private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -39,7 +39,7 @@ final class ArchiveProbe {
         this.command = command;
     }
 
-    /** Compares a local file with the file of the same name in an archive directory. */
+    /** Compares a local file with the archive directory's. An identical file counts only once it is flushed: the command may have failed at that. */
     Result compare(Path file) throws IOException, InterruptedException {
         Optional<String> destination = ArchiveCommand.destination(command, String.valueOf(file.getFileName()));
         if (destination.isEmpty()) {
@@ -47,9 +47,10 @@ final class ArchiveProbe {
         }
         ProgramRun run = run("ours=" + quoted(file) + "; theirs=" + destination.get() + "\n"
                 + "test -e \"$theirs\" || exit " + ABSENT + "\n"
-                + "cmp -s \"$ours\" \"$theirs\" && exit 0\n"
+                + "flush() { sync \"$theirs\" \"${theirs%/*}/\" && exit 0; exit 1; }\n"
+                + "cmp -s \"$ours\" \"$theirs\" && flush\n"
                 + "test $? = 1 || exit 1\n"
-                + "gzip -t <\"$theirs\" && gzip -dc <\"$theirs\" | cmp -s \"$ours\" - && exit 0\n"
+                + "gzip -t <\"$theirs\" && gzip -dc <\"$theirs\" | cmp -s \"$ours\" - && flush\n"
                 + "exit " + DIFFERENT);
         return result(run, ABSENT);
     }

@@ -52,7 +52,10 @@ public final class ArchiveSuccession {
         /** The segments that this node marked as archived only because it received them. A later mark confirms them. */
         final Set<String> received = new HashSet<>();
 
-        boolean hasWithheldWal;
+        /** The inherited segments that have been marked as unarchived once. A mark that arrives late can add more. */
+        final Set<String> handled = new HashSet<>();
+
+        boolean hasPending = true;
         boolean hasHistories;
 
         Inheritance(ServerContext on, TimelineHistory own, long segmentBytes) {
@@ -90,7 +93,7 @@ public final class ArchiveSuccession {
         inheritance = Optional.empty();
     }
 
-    /** Returns whether inherited files are pending or the mark can advance. Reads only files. */
+    /** Returns whether inherited files are pending or the mark can advance. Lists no directory, since an outage of the archive can leave many files. */
     public boolean isLookDue() throws IOException {
         if (inheritance.isEmpty()) {
             return false;
@@ -99,7 +102,7 @@ public final class ArchiveSuccession {
         Optional<WalPosition> whole = markOn(left.own.timeline());
         return whole.isEmpty()
                 || !wal.firstUnarchivedFrom(whole.get(), left.segmentBytes).equals(whole.get())
-                || !left.files.pending().isEmpty();
+                || left.hasPending;
     }
 
     /**
@@ -130,7 +133,8 @@ public final class ArchiveSuccession {
             events.addAll(inherit(session, left, promotions, reports));
         }
         events.addAll(left.files.poll(session, isWhole || left.hasHistories || !reports.isFormerPrimaryFinishing()));
-        if (isWhole || (left.hasHistories && left.files.pending().isEmpty())) {
+        left.hasPending = !left.files.pending().isEmpty();
+        if (isWhole || (left.hasHistories && !left.hasPending)) {
             advance(own, segment.get(), left.segmentBytes);
         }
         return events;
@@ -149,7 +153,7 @@ public final class ArchiveSuccession {
                 ? FormerWal.of(wal.names(), left.own, whole.get(), left.segmentBytes)
                 : FormerWal.NONE;
         withhold(left, former.segments());
-        boolean mayChange = reports.isFormerPrimaryFinishing() && !former.equals(FormerWal.NONE);
+        boolean mayChange = reports.isFormerPrimaryFinishing() && (whole.isEmpty() || !former.equals(FormerWal.NONE));
         // Its own goes first: it shows that the archive takes anything, and no placeholder is ever the newest there.
         if (mayChange || !wal.isArchived(TimelineHistory.fileName(left.own.timeline()))) {
             return List.of();
@@ -188,18 +192,19 @@ public final class ArchiveSuccession {
 
     /** Withholds the segments at once, also while the archive is unavailable, because a checkpoint removes what is marked as archived. */
     private void withhold(Inheritance left, List<String> segments) throws IOException {
-        if (!left.hasWithheldWal) {
+        if (!left.handled.containsAll(segments)) {
             Set<String> unarchived = Set.copyOf(wal.unarchived());
             for (String name : segments) {
-                if (!unarchived.contains(name)) {
+                if (!left.handled.contains(name) && !unarchived.contains(name)) {
                     wal.withhold(on.writer(), name);
                     left.received.add(name);
                 }
+                left.handled.add(name);
             }
-            left.hasWithheldWal = true;
         }
+        Set<String> unconfirmed = Set.copyOf(segments);
         for (String name : List.copyOf(left.received)) {
-            if (!segments.contains(name)) {
+            if (!unconfirmed.contains(name)) {
                 wal.archived(on.writer(), name);
                 left.received.remove(name);
             }

@@ -19,6 +19,8 @@ class ArchiveCommandTest {
     @ValueSource(
             strings = {
                 "test ! -f /a/%f && cp %p /a/%f",
+                "test ! -f /a/%f && cp %p /a/ && sync /a/%f",
+                "test ! -f /a/%f && gzip <%p >/a/%f",
                 "[ ! -e \"/a/%f\" ] && cp \"%p\" \"/a/%f\"",
                 "test ! -f /a/%f && cp %p /a/%f.part && mv /a/%f.part /a/%f",
                 "test ! -f '/a/%f' && gzip < %p > '/a/%f'",
@@ -38,6 +40,9 @@ class ArchiveCommandTest {
                 "test ! -f /a/%f && cp %p /a/%f && scp %p host:/b",
                 "test ! -f /a/%f && cp %p /a/%f; cp %p /b/%f",
                 "test ! -f /a/%f && zstd %p -o /a/%f",
+                "test ! -f /a/%f && cp %p /a/%f && mv /a/%f /b/%f",
+                "test ! -f /a/%f && cp %p /b/%f",
+                "test ! -f /a/%f && gzip < %p > /a/%f.gz",
                 "test ! -f /a/paused && cp %p /a/%f"
             })
     void no_destination_is_guessed_for_any_other_command(String command) {
@@ -53,7 +58,7 @@ class ArchiveCommandTest {
             String quote = List.of("", "'", "\"").get(random.nextInt(3));
             StringBuilder path = new StringBuilder(quote + "/");
             random.ints(random.nextInt(5), 0, pieces.size()).forEach(index -> path.append(pieces.get(index)));
-            String command = "test ! -f " + path + quote + " && cp %p /a";
+            String command = "test ! -f " + path + quote + " && cp %p " + path + quote;
             for (String word :
                     ArchiveCommand.destination(command, "0A").stream().toList()) {
                 assertThat(word).as(command).matches("/[/a0A%]*|'/[^']*'|\"/[^\"$`\\\\]*\"");

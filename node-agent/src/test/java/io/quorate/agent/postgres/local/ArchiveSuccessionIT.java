@@ -144,6 +144,22 @@ class ArchiveSuccessionIT {
         assertThat(restoredRowsOf(b)).containsExactly("2004");
     }
 
+    @Test
+    void inherited_segments_are_archived_if_the_first_mark_arrives_after_the_promotion() throws Exception {
+        WalPosition whole = serveAndBackUp(REFUSING);
+        loseWithWalThatIsNotArchived();
+        promote(b, 5);
+        ServerArchive fed = b.server().upkeep().archive();
+        awaitOwnHistory();
+        reports = new ArchiveReports(List.of(), true);
+        List<String> unused = look(fed);
+
+        reports = new ArchiveReports(List.of(whole), false);
+        awaitBeside(fed, () -> fed.mark().isPresent() && isWholeIn(5, fed));
+
+        assertThat(files(archive)).containsAll(unarchivedOf(a));
+    }
+
     @Tag("slow")
     @Test
     void a_segment_that_an_unknown_command_refuses_is_kept_and_newer_ones_go_first() throws Exception {
