@@ -12,7 +12,7 @@
 
   <artifactId>proto</artifactId>
   <name>Quorate: proto</name>
-  <description>The .proto files and the code generated from them, nothing else.</description>
+  <description>The .proto files and the code generated from them, and the pure functions that the agent and the client share.</description>
 
   <dependencies>
     <dependency>
@@ -26,6 +26,10 @@
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
     </dependency>
   </dependencies>
 
@@ -53,18 +57,38 @@
           </execution>
         </executions>
       </plugin>
-      <!-- javac's lint cannot tell generated code apart; that is why it has a module of its own. -->
+      <!-- javac's lint cannot exclude generated code, so that code is compiled separately, without checks.
+           The hand-written packages get the lint, Error Prone and NullAway settings of the parent POM. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <failOnWarning>false</failOnWarning>
-          <proc>none</proc>
-          <compilerArgs combine.self="override">
-            <arg>-Xlint:none</arg>
-          </compilerArgs>
-          <annotationProcessorPaths combine.self="override" />
-        </configuration>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <includes>
+                <include>io/quorate/proto/**/*.java</include>
+              </includes>
+              <failOnWarning>false</failOnWarning>
+              <proc>none</proc>
+              <compilerArgs combine.self="override">
+                <arg>-Xlint:none</arg>
+              </compilerArgs>
+              <annotationProcessorPaths combine.self="override" />
+            </configuration>
+          </execution>
+          <execution>
+            <id>compile-hand-written</id>
+            <goals>
+              <goal>compile</goal>
+            </goals>
+            <configuration>
+              <excludes>
+                <exclude>io/quorate/proto/**/*.java</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -1,8 +1,10 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
-import io.quorate.client.view.EpochBegin;
 import io.quorate.client.view.LsnText;
+import io.quorate.common.PromotionCause;
+import io.quorate.common.status.EpochBegin;
+import io.quorate.common.status.Promotions;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.Promotion;
 import java.io.IOException;
@@ -92,13 +94,15 @@ public final class HistoryText {
     /** An array of promotions. */
     public static String json(ClusterHistory history) {
         return JsonText.of(json -> json.array(promotions -> {
-            for (Promotion promotion : history.getPromotionsList()) {
-                promotions.object(fields -> write(fields, promotion));
+            for (int i = 0; i < history.getPromotionsCount(); i++) {
+                Promotion promotion = history.getPromotions(i);
+                PromotionCause cause = Promotions.cause(history, i);
+                promotions.object(fields -> write(fields, promotion, cause));
             }
         }));
     }
 
-    private static void write(JsonText json, Promotion promotion) throws IOException {
+    private static void write(JsonText json, Promotion promotion, PromotionCause cause) throws IOException {
         json.field("epoch", promotion.getEpoch());
         json.field("number", promotion.getNumber());
         json.field("holder", promotion.getHolder());
@@ -107,5 +111,6 @@ public final class HistoryText {
         json.field("fork_lsn", LsnText.of(promotion.getForkLsn()));
         json.field("lost_bytes", promotion.getLostBytes());
         json.field("reason", Words.orNull(promotion.getReason()));
+        json.field("reason_code", cause.code());
     }
 }

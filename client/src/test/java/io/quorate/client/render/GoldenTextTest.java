@@ -66,9 +66,9 @@ class GoldenTextTest {
     @Test
     void a_history_with_a_loss_shows_how_much_was_lost() throws IOException {
         ClusterHistory history = EMPTY.toBuilder()
-                .addPromotions(promotion(1, "n1").setReason("first primary"))
-                .addPromotions(promotion(2, "n2").setReason("n1 expired"))
-                .addPromotions(promotion(2, "n2").setNumber(2).setReason("restart in place"))
+                .addPromotions(promotion(1, "n1").setReason("first primary of a new cluster"))
+                .addPromotions(promotion(2, "n2").setReason("the lease of n1 expired"))
+                .addPromotions(promotion(2, "n2").setNumber(2).setReason("restarted in place"))
                 .addPromotions(promotion(3, "n3").setReason("alice@ops").setLostBytes(5_440))
                 .build();
 

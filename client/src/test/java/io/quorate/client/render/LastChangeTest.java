@@ -2,7 +2,7 @@ package io.quorate.client.render;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.client.view.EpochBegin;
+import io.quorate.common.status.EpochBegin;
 import io.quorate.proto.v1.Promotion;
 import java.util.List;
 import java.util.Optional;

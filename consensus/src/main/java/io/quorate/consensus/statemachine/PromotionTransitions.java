@@ -1,5 +1,6 @@
 package io.quorate.consensus.statemachine;
 
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.ReportPromoted;
 import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
 import io.quorate.consensus.command.Rejection;
@@ -115,7 +116,7 @@ final class PromotionTransitions {
                 command.timeline(),
                 command.parentTimeline(),
                 command.forkLsn(),
-                isFirst ? lease.reason() : "restarted in place",
+                isFirst ? lease.reason() : LegacyText.RESTART_REASON,
                 isFirst ? lease.possibleLossBytes() : 0);
     }
 

@@ -65,6 +65,7 @@ public final class Purity {
         String[] pure = packages.toArray(String[]::new);
         DescribedPredicate<JavaClass> allowed = resideInAnyPackage(pure)
                 .or(resideInAnyPackage(alsoAllowed.toArray(String[]::new)))
+                .or(resideInAnyPackage("io.quorate.common"))
                 .or(valueTypes());
         ArchRule names = classes()
                 .that()

@@ -9,9 +9,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.client.render.StatusTable;
 import io.quorate.client.render.Style;
 import io.quorate.client.view.BackupState;
-import io.quorate.client.view.EpochBegin;
 import io.quorate.client.view.MemberView;
 import io.quorate.client.view.ProblemList;
+import io.quorate.common.LegacyText;
+import io.quorate.common.status.EpochBegin;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Durability;
@@ -159,6 +160,8 @@ class PageAndStatusTest {
             QUORUM | 2          | failover to node-b by alice        | 0   | not_known
             STRICT | 2          | failover to node-b by alice        | 512 | writes
             QUORUM | 1000000002 | the lease of node-a expired        | 0   | not_known
+            QUORUM | 2          | a reason of a later version        | 0   | not_known
+            STRICT | 2          | a reason of a later version        | 512 | writes
             ASYNC  | 2          | node-a released the lease: it died | 0   | not_known
             ASYNC  | 2          | the lease of node-a expired        | 512 | writes
             ASYNC  | 2          | switchover from node-a to node-b   | 0   | nothing
@@ -174,8 +177,16 @@ class PageAndStatusTest {
                 ClusterStates.FORK,
                 reason,
                 lostBytes);
-        cluster.change(state ->
-                state.change().history(List.of(state.history().get(0), next)).build());
+        Promotion first = new Promotion(
+                new Epoch(1),
+                1,
+                NODE_A,
+                ClusterStates.TIMELINE,
+                new Timeline(1),
+                ClusterStates.FORK,
+                LegacyText.BOOTSTRAP_REASON,
+                0);
+        cluster.change(state -> state.change().history(List.of(first, next)).build());
 
         assertThat(rows(cluster.document("now.json").path("epochs"), "loss")).containsExactly(loss, "first");
         assertThat(EpochBegin.of(

@@ -9,6 +9,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.NodeStatusCodec;
+import io.quorate.common.status.Promotions;
 import io.quorate.consensus.codec.DecisionCodec;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.codec.ModelCodec;
@@ -64,7 +65,7 @@ public final class StatusAnswer {
     public ClusterHistory history(ClusterView view, AnswerSource vantage) {
         ClusterHistory.Builder history =
                 ClusterHistory.newBuilder().setCluster(name(view.state())).setSource(source(vantage));
-        view.state().history().forEach(promotion -> history.addPromotions(ModelCodec.toProto(promotion)));
+        view.state().history().forEach(promotion -> Promotions.add(history, ModelCodec.toProto(promotion)));
         return history.build();
     }
 

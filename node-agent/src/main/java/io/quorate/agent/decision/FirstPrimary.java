@@ -5,6 +5,7 @@ import io.quorate.agent.decision.ClusterAction.Wait;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.model.Member;
@@ -37,7 +38,7 @@ public final class FirstPrimary {
         }
         return holders.isEmpty()
                 ? emptiest(view, view.dataMembersBut(Optional.empty()))
-                : grant(view, holders.get(0).node(), "the only node that brings data");
+                : grant(view, holders.get(0).node(), LegacyText.ADOPTION_REASON);
     }
 
     /** The node whose data the cluster is going to be founded on; empty while that is not sure, and when nobody brings any. */
@@ -69,7 +70,7 @@ public final class FirstPrimary {
                         .flatMap(NodeStatus::notElectable)
                         .isEmpty())
                 .min(Comparator.comparingInt(Member::priority).reversed().thenComparing(Member::id))
-                .flatMap(member -> grant(view, member.id(), "first primary of a new cluster"));
+                .flatMap(member -> grant(view, member.id(), LegacyText.BOOTSTRAP_REASON));
     }
 
     private static Optional<ClusterAction> grant(ClusterView view, NodeId node, String why) {

@@ -4,6 +4,7 @@ import io.quorate.agent.decision.Candidacy.Choice;
 import io.quorate.agent.decision.ClusterAction.Propose;
 import io.quorate.agent.decision.ClusterAction.Wait;
 import io.quorate.agent.observation.CoordinatorView;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
@@ -30,7 +31,8 @@ final class Grants {
         return candidacy
                 .named()
                 .map(asked -> granted(candidacy.choice(), chosen -> {
-                    String reason = "failover to " + chosen.node() + " by " + asked.requestedBy();
+                    String reason =
+                            LegacyText.forcedFailoverReason(chosen.node().name(), asked.requestedBy());
                     return grant(
                             view, chosen.node(), new Evidence.OperatorChoice(asked.id(), candidacy.promises()), reason);
                 }));
@@ -48,11 +50,12 @@ final class Grants {
                 .filter(candidate -> new LossLimit(candidacy, candidate).lack() == 0)
                 .findFirst();
         if (complete.isPresent()) {
-            String reason = "switchover from " + vacancy.get().lastHolder() + " to " + successor
-                    + view.state()
-                            .switchover()
-                            .map(asked -> " by " + asked.requestedBy())
-                            .orElse("");
+            String reason =
+                    LegacyText.switchoverReason(vacancy.get().lastHolder().name(), successor.name())
+                            + view.state()
+                                    .switchover()
+                                    .map(asked -> " by " + asked.requestedBy())
+                                    .orElse("");
             return Optional.of(grant(view, successor, new Evidence.Promises(List.of(complete.get())), reason));
         }
         boolean isGivenUp = view.vacantFor().compareTo(SUCCESSORS_TIME) > 0;
@@ -93,9 +96,9 @@ final class Grants {
         return view.state()
                 .vacancy()
                 .map(vacancy -> vacancy.released()
-                        ? vacancy.lastHolder() + " released the lease: " + vacancy.reason()
-                        : "the lease of " + vacancy.lastHolder() + " expired" + unknownLoss(view, vacancy, to))
-                .orElse("nobody holds the lease");
+                        ? LegacyText.leaseReleasedReason(vacancy.lastHolder().name(), vacancy.reason())
+                        : LegacyText.leaseExpiredReason(vacancy.lastHolder().name()) + unknownLoss(view, vacancy, to))
+                .orElse(LegacyText.NO_LEASE_HOLDER_REASON);
     }
 
     /** The bytes that are recorded as lost are those that are known of; the last ones of a holder that did not release are not. */

@@ -14,6 +14,7 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Complaint;
 import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.ReleaseLease;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.model.Epoch;
@@ -245,7 +246,7 @@ final class NodeActions {
         return asHolder(view, PROMOTING, promotion::run, done -> {
             sync.promoted(set, view.others());
             memory.lookedAtSlots();
-            note("is primary of epoch " + view.state().lastEpoch());
+            note(LegacyText.promotedEvent(view.state().lastEpoch().number()));
         });
     }
 

@@ -3,12 +3,17 @@ package io.quorate.agent.page;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.decision.Wording;
+import io.quorate.common.LegacyText;
+import io.quorate.common.status.EpochBegin;
+import io.quorate.common.status.Promotions;
+import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.DecisionLog;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.LoggedDecision;
-import io.quorate.consensus.model.Promotion;
+import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.Promotion;
 import java.util.List;
-import java.util.Optional;
 
 /** The last epochs that had a primary, the newest first: why each began, when, and what that has cost. Pure. */
 final class Epochs {
@@ -17,42 +22,39 @@ final class Epochs {
     private Epochs() {}
 
     static void write(ArrayNode epochs, ClusterState state, Arrivals arrivals) {
-        List<Promotion> history = state.history();
-        for (int i = history.size() - 1; i >= 0 && epochs.size() < SHOWN; i--) {
-            Promotion promotion = history.get(i);
-            if (promotion.number() == 1) {
-                Optional<Promotion> before = i == 0 ? Optional.empty() : Optional.of(history.get(i - 1));
-                ObjectNode epoch = epochs.addObject();
-                write(epoch, promotion, before, state);
-                begun(epoch, promotion, state.decisions(), arrivals);
-            }
-        }
+        ClusterHistory.Builder history = ClusterHistory.newBuilder();
+        state.history().forEach(promotion -> Promotions.add(history, ModelCodec.toProto(promotion)));
+        EpochBegin.of(history.build(), ModelCodec.toProto(state.settings()).getDurability()).stream()
+                .limit(SHOWN)
+                .forEach(begin -> {
+                    ObjectNode epoch = epochs.addObject();
+                    write(epoch, begin, state);
+                    begun(epoch, new Epoch(begin.promotion().getEpoch()), state.decisions(), arrivals);
+                });
     }
 
-    private static void write(ObjectNode epoch, Promotion promotion, Optional<Promotion> before, ClusterState state) {
-        epoch.put("epoch", promotion.epoch().number())
-                .put("primary", promotion.holder().name())
-                .put("before", before.map(last -> last.holder().name()).orElse(null))
-                .put("timeline", promotion.timeline().number())
-                .put("reason", Discretion.ofRule(promotion.reason()))
-                .put(
-                        "loss",
-                        Wording.word(Loss.of(promotion, before, state.settings().durability())))
-                .put("lost_bytes", promotion.lostBytes());
+    private static void write(ObjectNode epoch, EpochBegin begin, ClusterState state) {
+        Promotion promotion = begin.promotion();
+        epoch.put("epoch", promotion.getEpoch())
+                .put("primary", promotion.getHolder())
+                .put("before", begin.before().orElse(null))
+                .put("timeline", Integer.toUnsignedLong(promotion.getTimeline()))
+                .put("reason", Discretion.ofRule(promotion.getReason()))
+                .put("loss", Wording.word(begin.loss()))
+                .put("lost_bytes", promotion.getLostBytes());
         state.replacements().stream()
-                .filter(replacement -> replacement.epoch().equals(promotion.epoch()))
+                .filter(replacement -> replacement.epoch().number() == promotion.getEpoch())
                 .forEach(replacement -> epoch.put("replaced_by", replacement.requestedBy()));
     }
 
     /** The history has no times; the new primary tells of its promotion. An epoch whose first events are gone has none. */
-    private static void begun(ObjectNode epoch, Promotion promotion, DecisionLog log, Arrivals arrivals) {
+    private static void begun(ObjectNode epoch, Epoch number, DecisionLog log, Arrivals arrivals) {
         List<LoggedDecision> events = log.latest();
-        if (events.isEmpty() || (log.firstNumber() > 1 && events.get(0).epoch().compareTo(promotion.epoch()) >= 0)) {
+        if (events.isEmpty() || (log.firstNumber() > 1 && events.get(0).epoch().compareTo(number) >= 0)) {
             return;
         }
-        String told = "is primary of epoch " + promotion.epoch();
         for (int i = 0; i < events.size(); i++) {
-            if (events.get(i).what().equals(told)) {
+            if (LegacyText.isPromotedEvent(events.get(i).what(), number.number())) {
                 EventsDocument.time(epoch, events.get(i), arrivals.of(log.firstNumber() + i));
                 return;
             }

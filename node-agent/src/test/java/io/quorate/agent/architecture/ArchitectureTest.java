@@ -88,6 +88,7 @@ class ArchitectureTest {
                     "io.quorate.agent",
                     "io.quorate.agent.api..",
                     "io.quorate.agent.founding..",
+                    "io.quorate.agent.page..",
                     "io.quorate.agent.peer..",
                     "io.quorate.agent.pool..",
                     "io.quorate.agent.settings..",

@@ -12,6 +12,7 @@ import io.quorate.client.cli.ClusterctlMain;
 import io.quorate.client.cli.Typed;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.render.YamlText;
+import io.quorate.common.LegacyText;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Promotion;
@@ -149,7 +150,7 @@ class StatusCommandTest {
                 .status(with(Statuses.degraded().build()))
                 .history(with(ClusterHistory.newBuilder()
                         .setSource(StatusSource.STATUS_SOURCE_QUORUM)
-                        .addPromotions(promotion.setEpoch(2).setHolder("n3").setReason("first primary"))
+                        .addPromotions(promotion.setEpoch(2).setHolder("n3").setReason(LegacyText.BOOTSTRAP_REASON))
                         .addPromotions(promotion.setEpoch(3).setHolder("n1").setReason("the lease of n3 expired"))
                         .build()));
         ClosingWriter out = new ClosingWriter(1);
@@ -166,7 +167,7 @@ class StatusCommandTest {
                         "problems:\n  n3: not reachable",
                         "NAME  ROLE",
                         "lease: n1",
-                        "epochs:\n  3  n1  the lease of n3 expired; no acknowledged write was lost\n  2  n3  first primary\n");
+                        "epochs:\n  3  n1  the lease of n3 expired; no acknowledged write was lost\n  2  n3  first primary of a new cluster\n");
     }
 
     @Test

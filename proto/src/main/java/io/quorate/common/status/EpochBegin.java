@@ -1,5 +1,6 @@
-package io.quorate.client.view;
+package io.quorate.common.status;
 
+import io.quorate.common.PromotionCause;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.Promotion;
@@ -8,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The first promotion of an epoch, and what it has cost. The agents' page says the same.
+ * The first promotion of an epoch, and what it has cost.
  *
  * @param before who was primary until then; empty where the history begins
  */
@@ -31,25 +32,29 @@ public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss
     public static List<EpochBegin> of(ClusterHistory history, Durability durability) {
         List<EpochBegin> epochs = new ArrayList<>();
         Optional<Promotion> before = Optional.empty();
-        for (Promotion promotion : history.getPromotionsList()) {
+        for (int i = 0; i < history.getPromotionsCount(); i++) {
+            Promotion promotion = history.getPromotions(i);
             if (promotion.getNumber() == 1) {
                 epochs.add(
                         0,
                         new EpochBegin(
-                                promotion, before.map(Promotion::getHolder), loss(promotion, before, durability)));
+                                promotion,
+                                before.map(Promotion::getHolder),
+                                loss(promotion, Promotions.cause(history, i), before, durability)));
             }
             before = Optional.of(promotion);
         }
         return epochs;
     }
 
-    private static Loss loss(Promotion promotion, Optional<Promotion> before, Durability durability) {
-        String reason = promotion.getReason();
+    private static Loss loss(
+            Promotion promotion, PromotionCause cause, Optional<Promotion> before, Durability durability) {
         boolean isRecovered = before.filter(
                         last -> last.getEpoch() / PER_RECOVERY != promotion.getEpoch() / PER_RECOVERY)
                 .isPresent();
-        boolean isForced = reason.startsWith("failover to ") || isRecovered;
-        boolean isHandedOver = reason.startsWith("switchover from ")
+        // An unknown cause could be a forced failover, so it is treated as one.
+        boolean isForced = cause == PromotionCause.FORCED_FAILOVER || cause == PromotionCause.UNKNOWN || isRecovered;
+        boolean isHandedOver = cause == PromotionCause.SWITCHOVER
                 || before.filter(last -> last.getHolder().equals(promotion.getHolder()))
                         .isPresent();
         boolean isPromised =

@@ -1,0 +1,24 @@
+package io.quorate.common.status;
+
+import io.quorate.common.LegacyText;
+import io.quorate.common.PromotionCause;
+import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.Promotion;
+
+/** Writes and reads the cause codes in a {@link ClusterHistory}. */
+public final class Promotions {
+    private Promotions() {}
+
+    /** Appends a stored promotion and the code of its cause. */
+    public static void add(ClusterHistory.Builder history, Promotion promotion) {
+        history.addPromotions(promotion)
+                .addReasonCodes(LegacyText.promotionCause(promotion.getReason()).code());
+    }
+
+    /** Returns the cause of the promotion at the given index. If an older agent sent no codes, parses the reason. */
+    public static PromotionCause cause(ClusterHistory history, int index) {
+        return history.getReasonCodesCount() == history.getPromotionsCount()
+                ? PromotionCause.fromCode(history.getReasonCodes(index))
+                : LegacyText.promotionCause(history.getPromotions(index).getReason());
+    }
+}
