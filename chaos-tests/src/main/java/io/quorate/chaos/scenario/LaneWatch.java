@@ -7,7 +7,7 @@ import io.quorate.chaos.lab.Lab;
 import io.quorate.chaos.report.HostLane;
 import io.quorate.chaos.report.HostLane.Role;
 import io.quorate.chaos.report.HostLane.RoleSpan;
-import io.quorate.client.view.MemberView;
+import io.quorate.common.status.MemberView;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 import java.time.Duration;

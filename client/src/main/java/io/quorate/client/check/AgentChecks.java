@@ -2,7 +2,7 @@ package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Figure;
 import io.quorate.client.check.Finding.Judgement;
-import io.quorate.client.view.BackupState;
+import io.quorate.common.status.BackupState;
 import io.quorate.proto.v1.ArchiverFigures;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;

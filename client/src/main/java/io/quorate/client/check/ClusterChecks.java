@@ -1,9 +1,9 @@
 package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
-import io.quorate.client.view.BackupState;
-import io.quorate.client.view.MemberHealth;
-import io.quorate.client.view.WritablePrimary;
+import io.quorate.common.status.BackupState;
+import io.quorate.common.status.MemberHealth;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.MemberKind;

@@ -1,10 +1,10 @@
 package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
-import io.quorate.client.view.MemberHealth;
-import io.quorate.client.view.MemberRole;
-import io.quorate.client.view.MemberState;
-import io.quorate.client.view.MemberView;
+import io.quorate.common.status.MemberHealth;
+import io.quorate.common.status.MemberRole;
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 

@@ -1,6 +1,6 @@
 package io.quorate.client.check;
 
-import io.quorate.client.view.ByteText;
+import io.quorate.common.ByteText;
 import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.regex.Matcher;

@@ -1,6 +1,6 @@
 package io.quorate.client.render;
 
-import io.quorate.client.view.WritablePrimary;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.SyncMember;
 import io.quorate.proto.v1.SyncReplication;

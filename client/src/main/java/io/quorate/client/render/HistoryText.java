@@ -1,7 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
-import io.quorate.client.view.LsnText;
+import io.quorate.common.LsnText;
 import io.quorate.common.PromotionCause;
 import io.quorate.common.status.EpochBegin;
 import io.quorate.common.status.Promotions;

@@ -1,6 +1,6 @@
 package io.quorate.client.render;
 
-import io.quorate.client.view.ByteText;
+import io.quorate.common.ByteText;
 import java.util.Locale;
 
 /** Numbers as people read them. */

@@ -1,7 +1,7 @@
 package io.quorate.client.render;
 
-import io.quorate.client.view.BackupState;
-import io.quorate.client.view.WritablePrimary;
+import io.quorate.common.status.BackupState;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PauseState;

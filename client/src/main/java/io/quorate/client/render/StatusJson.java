@@ -1,10 +1,10 @@
 package io.quorate.client.render;
 
-import io.quorate.client.view.BackupState;
-import io.quorate.client.view.MemberState;
-import io.quorate.client.view.MemberView;
 import io.quorate.client.view.ProblemList;
-import io.quorate.client.view.WritablePrimary;
+import io.quorate.common.status.BackupState;
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.Problem;

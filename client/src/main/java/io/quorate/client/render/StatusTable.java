@@ -1,11 +1,11 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
-import io.quorate.client.view.MemberRole;
-import io.quorate.client.view.MemberState;
-import io.quorate.client.view.MemberView;
-import io.quorate.client.view.WritablePrimary;
 import io.quorate.common.status.EpochBegin;
+import io.quorate.common.status.MemberRole;
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;

@@ -1,5 +1,8 @@
 package io.quorate.client.view;
 
+import io.quorate.common.status.MemberHealth;
+import io.quorate.common.status.MemberRole;
+import io.quorate.common.status.MemberView;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
 import java.util.List;

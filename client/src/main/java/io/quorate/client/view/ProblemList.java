@@ -1,5 +1,8 @@
 package io.quorate.client.view;
 
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.PauseState;

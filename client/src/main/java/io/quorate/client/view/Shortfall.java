@@ -1,5 +1,10 @@
 package io.quorate.client.view;
 
+import io.quorate.common.status.MemberHealth;
+import io.quorate.common.status.MemberRole;
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.PauseState;

@@ -3,6 +3,10 @@ package io.quorate.client.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.Statuses;
+import io.quorate.common.LsnText;
+import io.quorate.common.status.MemberRole;
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
 import org.junit.jupiter.api.Test;
 
 class MemberViewTest {

@@ -4,7 +4,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.Requester;
-import io.quorate.client.view.BackupState;
+import io.quorate.common.status.BackupState;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeState;
 import io.quorate.proto.v1.RunBackupRequest;

@@ -9,7 +9,7 @@ import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.RestartText;
 import io.quorate.client.render.RestoreText;
-import io.quorate.client.view.WritablePrimary;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.UpgradeProgress;
 import java.time.Duration;

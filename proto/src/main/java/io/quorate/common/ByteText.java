@@ -1,4 +1,4 @@
-package io.quorate.client.view;
+package io.quorate.common;
 
 import java.util.List;
 import java.util.Locale;

@@ -1,4 +1,4 @@
-package io.quorate.client.view;
+package io.quorate.common.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.HealthEffect;
@@ -63,7 +63,7 @@ public final class MemberHealth {
     }
 
     /** Returns why the member does not count as healthy although it is running or streaming. */
-    Optional<String> fault() {
+    public Optional<String> fault() {
         boolean isPrimary = status.getRole() == NodeRole.NODE_ROLE_PRIMARY;
         return (isPrimary ? refusal() : replayStop()).or(this::checkFailure);
     }

@@ -1,4 +1,4 @@
-package io.quorate.client.view;
+package io.quorate.common.status;
 
 import io.quorate.proto.v1.NodeState;
 import java.util.Optional;
@@ -27,7 +27,7 @@ public enum MemberState {
     }
 
     /** Empty when the node does not know its state, or this client does not know the word. */
-    static Optional<MemberState> of(NodeState state) {
+    public static Optional<MemberState> of(NodeState state) {
         return switch (state) {
             case NODE_STATE_RUNNING -> Optional.of(RUNNING);
             case NODE_STATE_STREAMING -> Optional.of(STREAMING);

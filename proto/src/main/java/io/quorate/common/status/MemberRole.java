@@ -1,4 +1,4 @@
-package io.quorate.client.view;
+package io.quorate.common.status;
 
 import io.quorate.proto.v1.NodeRole;
 
@@ -21,7 +21,7 @@ public enum MemberRole {
         return word;
     }
 
-    static MemberRole of(NodeRole role) {
+    public static MemberRole of(NodeRole role) {
         return switch (role) {
             case NODE_ROLE_PRIMARY -> PRIMARY;
             case NODE_ROLE_STANDBY -> STANDBY;

@@ -1,5 +1,6 @@
-package io.quorate.client.view;
+package io.quorate.common.status;
 
+import io.quorate.common.ByteText;
 import io.quorate.proto.v1.BackupFigures;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;

@@ -1,4 +1,4 @@
-package io.quorate.client.view;
+package io.quorate.common.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
@@ -37,7 +37,7 @@ public final class WritablePrimary {
     }
 
     /** Considers the lease, the epoch and the standbys, but not what the primary's PostgreSQL refuses. */
-    static Optional<String> clusterObstacle(ClusterStatus status) {
+    public static Optional<String> clusterObstacle(ClusterStatus status) {
         if (!status.hasLease()) {
             return Optional.of("no primary: nobody holds the lease");
         }

@@ -1,5 +1,6 @@
-package io.quorate.client.view;
+package io.quorate.common.status;
 
+import io.quorate.common.LsnText;
 import io.quorate.proto.v1.MemberKind;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.NodeStatus;
@@ -87,7 +88,7 @@ public record MemberView(
     }
 
     /** Does it do what a member of a healthy cluster does? */
-    boolean isWell() {
+    public boolean isWell() {
         return switch (role) {
             case PRIMARY -> isIn(MemberState.RUNNING);
             // It has no PostgreSQL that could be in a wrong state.
