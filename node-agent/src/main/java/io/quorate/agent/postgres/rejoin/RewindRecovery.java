@@ -101,7 +101,7 @@ final class RewindRecovery {
             throws IOException, OperationFailed, InterruptedException {
         WalPosition fork = divergence.fork();
         WalPosition replayed = new ServerStop(on).endOfWal(Deadline.in(stallLimit));
-        // Up to version 15, pg_rewind overlooks a timeline on which the target has not completed a checkpoint.
+        // Only unreplayed WAL of a common timeline can be discarded without pg_rewind.
         if (divergence.hasOwnTimeline()
                 || fork.timeline().equals(theirs)
                 || replayed.lsn().isAfter(fork.lsn())) {

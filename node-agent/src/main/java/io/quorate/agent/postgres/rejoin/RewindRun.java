@@ -15,7 +15,6 @@ import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.lifecycle.DataUnusable;
-import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.CommonCheckpoint;
@@ -26,6 +25,7 @@ import io.quorate.agent.postgres.rewind.RewindState.Stage;
 import io.quorate.agent.postgres.rewind.SavedFiles;
 import io.quorate.agent.postgres.rewind.SourceLost;
 import io.quorate.agent.postgres.rewind.SourceWal;
+import io.quorate.agent.postgres.rewind.TargetTimeline;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -206,7 +206,7 @@ public final class RewindRun {
         prepare(state, note);
         on.rejoin().reached(Boundary.BEFORE_MARKER);
         on.rejoin().begin(operation(), state.map(RewindState::text));
-        RewindProgram.Outcome outcome = new RewindProgram(on, note).run(upstream, stallLimit);
+        RewindProgram.Outcome outcome = runProgram(state, note);
         if (!outcome.mayHaveChanged()) {
             on.rejoin().end();
             saved.discard();
@@ -246,7 +246,7 @@ public final class RewindRun {
         }
         prepare(Optional.of(state), note);
         record(state.at(Stage.COPYING));
-        RewindProgram.Outcome outcome = new RewindProgram(on, note).run(upstream, stallLimit);
+        RewindProgram.Outcome outcome = runProgram(Optional.of(state), note);
         outcome.requireSuccess();
         if (!outcome.mayHaveChanged()) {
             throw new CloneRequired(
@@ -255,17 +255,24 @@ public final class RewindRun {
         recover(Optional.of(state), note);
     }
 
+    /** Without a state, the control file has not been saved and must not be changed. */
+    private RewindProgram.Outcome runProgram(Optional<RewindState> state, ProgressNote note)
+            throws IOException, OperationFailed, InterruptedException {
+        RewindProgram program = new RewindProgram(on, note);
+        if (state.isEmpty()) {
+            return program.run(upstream, stallLimit);
+        }
+        TargetTimeline timeline = TargetTimeline.expose(on.files(), control());
+        try {
+            return program.run(upstream, stallLimit);
+        } finally {
+            timeline.restore();
+        }
+    }
+
     /** pg_rewind needs a target that was shut down cleanly; its own crash recovery would be stopped by the fence. */
     private ServerSnapshot stopCleanly() throws IOException, OperationFailed, InterruptedException {
-        ServerStop stop = new ServerStop(on);
-        ServerSnapshot before = ServerSnapshot.of(on, step());
-        stop.run(step());
-        if (!control().isCleanlyShutDown()) {
-            new ServerStart(on).run(step());
-            before = ServerSnapshot.of(on, step());
-            stop.run(step());
-        }
-        return before;
+        return new TargetShutdown(on, stallLimit).run();
     }
 
     /**

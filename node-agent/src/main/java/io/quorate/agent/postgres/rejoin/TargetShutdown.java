@@ -1,0 +1,122 @@
+package io.quorate.agent.postgres.rejoin;
+
+import io.quorate.agent.postgres.access.ControlData;
+import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.lifecycle.ServerStart;
+import io.quorate.agent.postgres.lifecycle.ServerStop;
+import io.quorate.agent.postgres.rewind.CloneRequired;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stops the target of a rewind in a state in which its control file covers every change in its data files.
+ *
+ * <p>pg_rewind undoes only the changes up to the last checkpoint or the minimum recovery point. The data files of a crashed primary can contain
+ * later changes until it has replayed all its WAL, and PostgreSQL records "shut down in recovery" even if it is stopped before that. The control
+ * file does not distinguish such a server from a standby, so every server in recovery must be seen to have reached the end of its local WAL.
+ */
+final class TargetShutdown {
+    private static final Logger LOG = LoggerFactory.getLogger(TargetShutdown.class);
+    private static final Duration CONNECT = Duration.ofSeconds(5);
+    private static final Duration POLL = Duration.ofMillis(20);
+
+    private final ServerContext on;
+    private final Duration stallLimit;
+
+    TargetShutdown(ServerContext on, Duration stallLimit) {
+        this.on = on;
+        this.stallLimit = stallLimit;
+    }
+
+    /**
+     * Stops PostgreSQL, and first starts it to complete its replay if that is necessary.
+     *
+     * @throws CloneRequired if replay does not reach the end of the local WAL
+     */
+    ServerSnapshot run() throws IOException, OperationFailed, InterruptedException {
+        boolean hasReachedEnd =
+                replayState().filter(TargetShutdown::hasReachedEnd).isPresent();
+        ServerSnapshot before = stop();
+        ControlData control = control();
+        if (control.isShutDownAsPrimary() || (hasReachedEnd && isShutDownAsStandby(control))) {
+            return before;
+        }
+        new ServerStart(on).run(step());
+        SessionLook replay = awaitEndOrDelay();
+        before = stop();
+        if (!hasReachedEnd(replay)) {
+            throw new CloneRequired("cannot rewind: recovery_min_apply_delay has stopped replay before the end of the"
+                    + " local WAL, so pg_rewind could miss changes in the data files. This node will be cloned");
+        }
+        control = control();
+        if (!isShutDownAsStandby(control)) {
+            throw new OperationFailed("cannot rewind: PostgreSQL did not record the end of its replay in pg_control,"
+                    + " whose state is '" + control.state() + "'");
+        }
+        return before;
+    }
+
+    /**
+     * Returns whether replay has reached the end of the WAL that was on disk when PostgreSQL started. PostgreSQL starts a WAL receiver only at that
+     * point. WAL that has been received since then may be unreplayed, because it cannot have changed the data files.
+     */
+    private static boolean hasReachedEnd(SessionLook replay) {
+        return replay.isInRecovery()
+                && (replay.isLocalReplayFinished() || replay.receivedLsn().isPresent());
+    }
+
+    /** A server that is stopped during crash recovery has no minimum recovery point. */
+    private static boolean isShutDownAsStandby(ControlData control) {
+        return control.isCleanlyShutDown() && control.recoveryEnd().isPresent();
+    }
+
+    /** Polls, because the startup process leaves its wait event whenever it checks for more WAL. */
+    private SessionLook awaitEndOrDelay() throws OperationFailed, InterruptedException {
+        Deadline deadline = step();
+        while (!deadline.hasPassed() && on.processes().postmaster().isPresent()) {
+            Optional<SessionLook> replay =
+                    replayState().filter(state -> hasReachedEnd(state) || state.isReplayDelayed());
+            if (replay.isPresent()) {
+                return replay.get();
+            }
+            Thread.sleep(POLL.toMillis());
+        }
+        throw new CloneRequired("cannot rewind: could not confirm that PostgreSQL has replayed all local WAL."
+                + " This node will be cloned");
+    }
+
+    /** Returns nothing if PostgreSQL is not running or does not answer. */
+    private Optional<SessionLook> replayState() {
+        if (on.processes().postmaster().isEmpty()) {
+            return Optional.empty();
+        }
+        try (ServerSession session = on.sessions().open(step().atMost(CONNECT))) {
+            return Optional.of(SessionLook.of(session));
+        } catch (SQLException e) {
+            LOG.atDebug().setCause(e).log("could not read the replay state before the rewind");
+            return Optional.empty();
+        }
+    }
+
+    private ServerSnapshot stop() throws IOException, OperationFailed, InterruptedException {
+        ServerSnapshot before = ServerSnapshot.of(on, step());
+        new ServerStop(on).run(step());
+        return before;
+    }
+
+    private ControlData control() throws OperationFailed, InterruptedException {
+        return on.programs().controlData(on.files().data(), step());
+    }
+
+    private Deadline step() {
+        return Deadline.in(stallLimit);
+    }
+}

@@ -1,0 +1,76 @@
+package io.quorate.agent.postgres.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.quorate.consensus.model.Epoch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests the rewind of a server that was stopped during crash recovery. Its control file reports a clean shutdown. */
+@Tag("rewind")
+@Tag("slow")
+class InterruptedCrashRecoveryIT {
+    private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+
+    @Test
+    void the_rewind_undoes_changes_that_crash_recovery_had_not_reached() throws IOException {
+        try (TestServers servers = TestServers.create(2)) {
+            TestServer former = servers.node(0);
+            TestServer successor = servers.node(1);
+            Files.writeString(former.settings().userConfig(), "shared_buffers = 1MB\nmax_wal_size = 1GB\n");
+            servers.makePrimary(former);
+            former.execute("CREATE TABLE kept AS SELECT generate_series(1, 100) AS id");
+            // Sets the hint bits, so that no later WAL of the successor overwrites the page.
+            former.execute("VACUUM FREEZE kept");
+            servers.makeStandby(successor, former);
+            successor.done(successor.server().cutReceiver(new Epoch(3), LIMIT));
+            servers.promote(successor, 3);
+            // A stale deletion is visible only after the successor has passed its transaction ID.
+            for (int i = 0; i < 5; i++) {
+                successor.execute("SET synchronous_commit TO local; SELECT txid_current()");
+            }
+            former.execute("CHECKPOINT");
+            // Makes crash recovery long enough to be interrupted before the deletion.
+            former.execute("SET synchronous_commit TO local; CREATE TABLE lost (id int);"
+                    + " INSERT INTO lost SELECT generate_series(1, 700000)");
+            former.execute("SET synchronous_commit TO local; DELETE FROM kept WHERE id < 50");
+            // The query sets the hint bits of the deletion, and the insert evicts that page from shared_buffers.
+            assertThat(former.query("SELECT count(*)::text FROM kept")).containsExactly("51");
+            former.execute("SET synchronous_commit TO local; INSERT INTO lost SELECT generate_series(1, 100000)");
+            assertThat(former.server().endAtOnce(LIMIT)).isTrue();
+            interruptCrashRecovery(former);
+
+            former.done(former.server().rewindTo(successor.asUpstream(), LIMIT));
+
+            servers.startStandby(former, successor);
+            assertThat(former.query("SELECT count(*)::text FROM kept")).containsExactly("100");
+        }
+    }
+
+    private static void interruptCrashRecovery(TestServer node) throws IOException {
+        String data = node.settings().data().toString();
+        Path control = node.dataFile("global/pg_control");
+        byte[] crashed = Files.readAllBytes(control);
+        String options = "-c config_file=" + node.settings().state().resolve("postgresql.conf");
+        assertThat(node.byHand("pg_ctl", "start", "-W", "-D", data, "-l", "/dev/null", "-o", options)
+                        .isSuccess())
+                .isTrue();
+        Awaitility.await()
+                .atMost(LIMIT)
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> !Arrays.equals(Files.readAllBytes(control), crashed));
+        assertThat(node.byHand("pg_ctl", "stop", "-D", data, "-m", "fast").isSuccess())
+                .isTrue();
+        String state = node.byHand("pg_controldata", data).output();
+        assumeTrue(
+                state.matches("(?s).*Minimum recovery ending location: +0/0\\n.*"),
+                "crash recovery finished before the server was stopped");
+    }
+}
