@@ -1,8 +1,10 @@
 package io.quorate.client.check;
 
 import io.quorate.common.ByteText;
+import io.quorate.common.Durations;
 import java.math.BigDecimal;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -33,14 +35,18 @@ public enum Unit {
 
     /** @throws IllegalArgumentException if it is not such an amount; the message says what is allowed */
     long parse(String text) {
+        Optional<Long> amount = this == MILLISECONDS ? Durations.parseMillis(text) : parseNumber(text);
+        return amount.orElseThrow(() -> new IllegalArgumentException("'" + text + "', expected " + allowed));
+    }
+
+    private Optional<Long> parseNumber(String text) {
         Matcher matcher = TEXT.matcher(text);
         long factor = matcher.matches() ? factorOf(matcher.group(2).toLowerCase(Locale.ROOT)) : NONE;
-        if (factor == NONE) {
-            throw new IllegalArgumentException("'" + text + "', expected " + allowed);
-        }
-        return new BigDecimal(matcher.group(1))
-                .multiply(BigDecimal.valueOf(factor))
-                .longValue();
+        return factor == NONE
+                ? Optional.empty()
+                : Optional.of(new BigDecimal(matcher.group(1))
+                        .multiply(BigDecimal.valueOf(factor))
+                        .longValue());
     }
 
     private long factorOf(String suffix) {
@@ -54,13 +60,7 @@ public enum Unit {
                     case "tb" -> 1L << 40;
                     default -> NONE;
                 };
-            case MILLISECONDS ->
-                switch (suffix) {
-                    case "ms" -> 1;
-                    case "s" -> SECOND;
-                    case "m" -> 60 * SECOND;
-                    default -> NONE;
-                };
+            case MILLISECONDS -> NONE;
             case COUNT -> suffix.isEmpty() ? 1 : NONE;
             case PERCENT_FREE -> suffix.isEmpty() || suffix.equals("%") ? 1 : NONE;
         };
@@ -69,8 +69,7 @@ public enum Unit {
     String text(long amount) {
         return switch (this) {
             case BYTES -> ByteText.of(amount);
-            case MILLISECONDS ->
-                amount < SECOND ? amount + " ms" : String.format(Locale.ROOT, "%.1f s", (double) amount / SECOND);
+            case MILLISECONDS -> amount < SECOND ? amount + " ms" : Durations.formatSeconds(amount);
             case COUNT -> Long.toString(amount);
             case PERCENT_FREE -> amount + " %";
         };

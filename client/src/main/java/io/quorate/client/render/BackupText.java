@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
+import io.quorate.common.ByteText;
 import io.quorate.proto.v1.Backup;
 import io.quorate.proto.v1.GetBackupsReply;
 import java.io.IOException;
@@ -25,8 +26,8 @@ public final class BackupText {
                         new Cell(backup.getLabel()),
                         new Cell(backup.getType()),
                         new Cell(clock.apply(backup.getEndedAtMs())),
-                        new Cell(Quantities.bytes(backup.getDatabaseBytes())),
-                        new Cell(Quantities.bytes(backup.getStoredBytes())),
+                        new Cell(ByteText.of(backup.getDatabaseBytes())),
+                        new Cell(ByteText.of(backup.getStoredBytes())),
                         new Cell(remark(backup)))));
         String proof = backups.getProvedLabel().isEmpty()
                 ? "No backup in this list was verified: 'clusterctl backup verify' restores the newest for a trial\n"

@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
+import io.quorate.common.ByteText;
 import io.quorate.common.LsnText;
 import io.quorate.common.PromotionCause;
 import io.quorate.common.status.EpochBegin;
@@ -56,7 +57,7 @@ public final class HistoryText {
     }
 
     private static String loss(EpochBegin epoch, Style style) {
-        String bytes = Quantities.bytes(epoch.promotion().getLostBytes());
+        String bytes = ByteText.of(epoch.promotion().getLostBytes());
         return switch (epoch.loss()) {
             case FIRST -> "";
             case NOTHING -> "; no acknowledged write was lost";
@@ -86,7 +87,7 @@ public final class HistoryText {
                 new Cell(Integer.toUnsignedString(promotion.getParentTimeline())),
                 new Cell(LsnText.of(promotion.getForkLsn())),
                 new Cell(
-                        hasLoss ? Quantities.bytes(promotion.getLostBytes()) : "none",
+                        hasLoss ? ByteText.of(promotion.getLostBytes()) : "none",
                         hasLoss ? style::red : UnaryOperator.identity()),
                 new Cell(promotion.getReason()));
     }

@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
+import io.quorate.common.Durations;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.LeaseFigures;
 import io.quorate.proto.v1.MemberKind;
@@ -51,9 +52,10 @@ public final class LeaseText {
         String drift = figuresOfAny(status)
                 .map(figures -> String.format(Locale.ROOT, "%.1f %%", 100 * figures.getDriftBoundPpm() / MILLION))
                 .orElse("not known");
-        return "lease: " + Quantities.seconds(status.getSettings().getLeaseDurationMs()) + ", renewed every "
-                + Quantities.seconds(status.getSettings().getRenewalIntervalMs()) + "; margin "
-                + Quantities.seconds(status.getSettings().getLeaseMarginMs()) + " or more; clocks run apart by at most "
+        return "lease: " + Durations.formatSeconds(status.getSettings().getLeaseDurationMs()) + ", renewed every "
+                + Durations.formatSeconds(status.getSettings().getRenewalIntervalMs()) + "; margin "
+                + Durations.formatSeconds(status.getSettings().getLeaseMarginMs())
+                + " or more; clocks run apart by at most "
                 + drift + "\n"
                 + "a node's margin pays for twice the clocks' drift over a lease and for its guard's stop time\n";
     }
@@ -72,7 +74,7 @@ public final class LeaseText {
                 new Cell(isHolder ? "epoch " + status.getLease().getEpoch() : "no"),
                 new Cell(
                         isHolder && status.hasLeaseRemainingMs()
-                                ? Quantities.seconds(status.getLeaseRemainingMs())
+                                ? Durations.formatSeconds(status.getLeaseRemainingMs())
                                 : "-"),
                 millis(figures.map(LeaseFigures::getMarginMs)),
                 millis(figures.map(LeaseFigures::getStopTimeMs)),

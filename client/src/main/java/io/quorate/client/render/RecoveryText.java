@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.RecoveryPlan;
+import io.quorate.common.Durations;
 import io.quorate.proto.v1.ClusterStatus;
 import java.util.List;
 import java.util.Optional;
@@ -39,10 +40,11 @@ public final class RecoveryText {
      */
     public String result(Optional<ClusterStatus> recovered, long elapsedMs) {
         return recovered
-                        .map(status -> "recover-quorum done after " + Quantities.seconds(elapsedMs) + ": "
+                        .map(status -> "recover-quorum done after " + Durations.formatSeconds(elapsedMs) + ": "
                                 + status.getPrimary() + " is primary, epoch " + status.getEpoch())
                         .orElseGet(() -> "recover-quorum: every survivor has taken the order of recovery "
-                                + plan.best().getRecovery() + ", no primary after " + Quantities.seconds(elapsedMs))
+                                + plan.best().getRecovery() + ", no primary after "
+                                + Durations.formatSeconds(elapsedMs))
                 + "\n";
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.client.render;
 
+import io.quorate.common.Durations;
 import java.util.Optional;
 
 /** What came of {@code clusterctl reinit}. */
@@ -21,7 +22,7 @@ public final class ReinitText {
      * @param missing what it does instead of streaming; empty when it streams
      */
     public static String result(String node, Optional<String> missing, long elapsedMs) {
-        String after = " after " + Quantities.seconds(elapsedMs);
+        String after = " after " + Durations.formatSeconds(elapsedMs);
         return missing.map(state -> "reinit of " + node + " has not ended" + after + ": " + state
                                 + "; it goes on by itself")
                         .orElse("reinit of " + node + " done" + after + ": it streams")
@@ -30,7 +31,7 @@ public final class ReinitText {
 
     /** One line ended by a line feed: the clone was not made, and nobody goes on with it. */
     public static String givenUp(String node, String state, long elapsedMs) {
-        return "reinit of " + node + " failed after " + Quantities.seconds(elapsedMs) + ": " + state
+        return "reinit of " + node + " failed after " + Durations.formatSeconds(elapsedMs) + ": " + state
                 + "; it goes on with the data that it had ('clusterctl events' says more)\n";
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.client.render;
 
+import io.quorate.common.Durations;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberKind;
@@ -41,7 +42,7 @@ public final class ReleaseText {
 
     /** One line ended by a line feed. */
     public static String result(ClusterRelease release, Optional<String> directory, long elapsedMs) {
-        String after = " after " + Quantities.seconds(elapsedMs);
+        String after = " after " + Durations.formatSeconds(elapsedMs);
         return release.getIsFinished()
                 ? "released" + after + ": on " + release.getHolder()
                         + ", run 'quorate-agent stop', which waits until the data" + in(directory)
@@ -52,7 +53,7 @@ public final class ReleaseText {
 
     /** One line ended by a line feed. */
     public static String notKnown(ClusterRelease release, long elapsedMs) {
-        return "not known after " + Quantities.seconds(elapsedMs)
+        return "not known after " + Durations.formatSeconds(elapsedMs)
                 + " whether it is released: no majority of the agents answers, and they leave soon after the end. The log of the agent on "
                 + release.getHolder() + " tells\n";
     }

@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.view.RollPlan;
+import io.quorate.common.Durations;
 import io.quorate.proto.v1.SwitchoverProgress;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +55,7 @@ public final class RestartText {
         if (nodes.isEmpty()) {
             return "no node has to be restarted\n";
         }
-        String after = " after " + Quantities.seconds(elapsedMs);
+        String after = " after " + Durations.formatSeconds(elapsedMs);
         if (restarted == nodes.size()) {
             return "restart done" + after + ": " + String.join(", ", nodes) + "\n";
         }

@@ -1,5 +1,6 @@
 package io.quorate.client.render;
 
+import io.quorate.common.Durations;
 import io.quorate.proto.v1.RestoreReport;
 import java.io.IOException;
 import java.util.List;
@@ -38,7 +39,7 @@ public record RestoreText(RestoreReport report, List<String> warnings, LongFunct
             return "No commit was lost.\n";
         }
         RestoreReport.Loss loss = report.getLoss();
-        String span = lostMs() < LONGEST_IN_SECONDS_MS ? Quantities.seconds(lostMs()) : lostMs() / 60_000 + " min";
+        String span = lostMs() < LONGEST_IN_SECONDS_MS ? Durations.formatSeconds(lostMs()) : lostMs() / 60_000 + " min";
         String count = loss.hasTransactions()
                 ? ", " + loss.getTransactions() + (loss.getTransactions() == 1 ? " transaction" : " transactions")
                 : "";

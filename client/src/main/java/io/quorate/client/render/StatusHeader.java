@@ -1,7 +1,9 @@
 package io.quorate.client.render;
 
+import io.quorate.common.Durations;
 import io.quorate.common.status.BackupState;
-import io.quorate.common.status.WritablePrimary;
+import io.quorate.common.status.DurabilitySummary;
+import io.quorate.common.status.WriteAvailability;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PauseState;
@@ -25,7 +27,7 @@ final class StatusHeader {
     /** All but the first line. */
     String details(ClusterStatus status) {
         StringBuilder lines = new StringBuilder();
-        lines.append(new DurabilityText(style).render(status)).append('\n');
+        lines.append(durability(DurabilitySummary.of(status))).append('\n');
         if (status.getSettings().getEagerFailover()) {
             lines.append("eager failover: on");
             lines.append(status.getLease().getIsDoubted() ? style.yellow(", and the lease is doubted") : "");
@@ -50,22 +52,16 @@ final class StatusHeader {
 
     /** Who writes, as the agents' page begins. */
     String verdict(ClusterStatus status) {
-        if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
-            return style.red("not known who writes: no majority confirmed this");
-        }
-        String holder = status.getLease().getHolder();
-        boolean isSilent = status.getMembersList().stream()
-                .anyMatch(member -> member.getMember().getName().equals(holder) && !member.getReachable());
-        if (isSilent) {
-            return style.red("not known who writes: " + holder + " holds the lease and does not report");
-        }
-        if (status.getLease().getIsDoubted()) {
-            return style.red("not known who writes: the lease of " + holder + " is doubted");
-        }
-        return WritablePrimary.obstacle(status)
-                .map(why -> style.red("nobody can write: " + why))
-                .or(() -> WritablePrimary.uncertainty(status).map(why -> style.red("not known who writes: " + why)))
-                .orElse(style.bold(holder + " takes writes"));
+        WriteAvailability availability = WriteAvailability.of(status);
+        return availability.writes() == WriteAvailability.Writes.YES
+                ? style.bold(availability.headline())
+                : style.red(availability.headline() + ": " + availability.reason());
+    }
+
+    private String durability(DurabilitySummary summary) {
+        String description = "(" + summary.description() + ")";
+        return "durability: " + summary.mode() + " "
+                + (summary.level() == DurabilitySummary.Level.GOOD ? description : style.yellow(description));
     }
 
     String agreed(ClusterStatus status) {
@@ -102,7 +98,7 @@ final class StatusHeader {
             return holder + "time left not known";
         }
         long remaining = status.getLeaseRemainingMs();
-        return holder + (remaining > 0 ? Quantities.seconds(remaining) + " left" : "has run out");
+        return holder + (remaining > 0 ? Durations.formatSeconds(remaining) + " left" : "has run out");
     }
 
     private String backups(BackupState state) {

@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
+import io.quorate.common.ByteText;
 import io.quorate.common.status.EpochBegin;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberState;
@@ -83,7 +84,7 @@ public final class StatusTable {
                 new Cell(member.state().map(MemberState::word).orElse(NOT_KNOWN), stateEmphasis(member)),
                 new Cell(text(member.timeline())),
                 new Cell(text(member.lsn())),
-                new Cell(text(member.lagBytes().map(Quantities::bytes))),
+                new Cell(text(member.lagBytes().map(ByteText::of))),
                 new Cell(text(member.upstream())),
                 new Cell(text(member.endpoint())));
     }

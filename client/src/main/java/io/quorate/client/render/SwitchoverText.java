@@ -1,5 +1,6 @@
 package io.quorate.client.render;
 
+import io.quorate.common.Durations;
 import io.quorate.proto.v1.SwitchoverProgress;
 import java.util.Locale;
 
@@ -42,7 +43,7 @@ public final class SwitchoverText {
                     ? command + " is possible" + detail + " (dry run, nothing was changed)"
                     : command + " is not possible" + detail + " (dry run, nothing was changed)";
         }
-        String after = last.getElapsedMs() > 0 ? " after " + Quantities.seconds(last.getElapsedMs()) : "";
+        String after = last.getElapsedMs() > 0 ? " after " + Durations.formatSeconds(last.getElapsedMs()) : "";
         if (last.getSucceeded()) {
             return command + " done" + after + ": " + last.getPrimary() + " is primary, epoch " + last.getEpoch()
                     + (detail.contains(LEASE_EXPIRED)

@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.view.UpgradeReport;
+import io.quorate.common.Durations;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
@@ -85,7 +86,7 @@ public final class UpgradeText {
     /** Ended by a line feed, with what is left to do. */
     public String done(long elapsedMs) {
         String statistics = report.unchecked().contains(primary) ? STATISTICS : "";
-        return wish + " done after " + Quantities.seconds(elapsedMs) + ": " + primary
+        return wish + " done after " + Durations.formatSeconds(elapsedMs) + ": " + primary
                 + " takes writes, and the other nodes clone it anew ('clusterctl wait --for healthy' waits for them)\n"
                 + warnings() + (isBack ? "" : statistics + AFTERWARDS);
     }

@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.view.AwaitedState;
+import io.quorate.common.Durations;
 import io.quorate.proto.v1.ClusterStatus;
 import java.util.List;
 import java.util.Locale;
@@ -27,7 +28,7 @@ public final class WaitText {
      * @param missing empty when the state was reached
      */
     public String result(Optional<ClusterStatus> last, List<String> missing, long elapsedMs) {
-        String after = awaited.text() + " after " + Quantities.seconds(elapsedMs) + ": ";
+        String after = awaited.text() + " after " + Durations.formatSeconds(elapsedMs) + ": ";
         return missing.isEmpty()
                 ? after + last.map(WaitText::summary).orElse("") + "\n"
                 : "not " + after + String.join("; ", missing) + "\n";

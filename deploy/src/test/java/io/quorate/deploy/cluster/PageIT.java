@@ -29,15 +29,15 @@ class PageIT {
             String own = incident.standbys().get(0);
             String other = incident.standbys().get(1);
             browser.open(page(cluster, own));
-            browser.awaitText("h1", incident.primary() + " takes writes");
-            browser.awaitText("#lease", "Commits wait for 1 of " + own + ", " + other);
+            browser.awaitText("h1", incident.primary() + " accepts writes");
+            browser.awaitText("#lease", "commits wait for 1 of " + own + ", " + other);
             awaitRenewal(browser);
             browser.lookOnAllScreens("healthy");
 
             failOver(incident, browser);
 
             cluster.crash(other, "host");
-            browser.awaitText("h1", "No majority in reach");
+            browser.awaitText("h1", "Cannot reach a majority");
             browser.awaitText("#problems", "majority of the voters");
             assertThat(browser.texts("header a")).containsExactlyInAnyOrder(incident.primary(), other);
             browser.lookOnAllScreens("no-majority");
@@ -49,7 +49,7 @@ class PageIT {
 
             cluster.mend();
             browser.awaitText(
-                    "h1", cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow() + " takes writes");
+                    "h1", cluster.awaitWhole(LocalCluster.STANDS).primary().orElseThrow() + " accepts writes");
             assertThat(browser.complaints()).isEmpty();
         }
     }
@@ -62,7 +62,7 @@ class PageIT {
             incident.awaitSuccessor(load);
         }
         String next = incident.nextHolder();
-        browser.awaitText("h1", next + " takes writes");
+        browser.awaitText("h1", next + " accepts writes");
         browser.awaitText("header", incident.primary() + " → " + next);
         assertThat(browser.text("header")).contains(NOTHING_LOST).containsPattern(next + ", \\d+ s ago");
         assertThat(browser.text("#epochs li:first-child"))
@@ -135,12 +135,12 @@ class PageIT {
                             browserOn(cluster, cluster.namesBut(primary).get(0))) {
                 lonely.open(NetworkedCluster.PAGE);
                 others.open(NetworkedCluster.PAGE);
-                lonely.awaitText("h1", primary + " takes writes");
+                lonely.awaitText("h1", primary + " accepts writes");
 
                 cluster.network.cut(primary);
-                lonely.awaitText("h1", "No majority in reach");
+                lonely.awaitText("h1", "Cannot reach a majority");
                 others.awaitText("header", primary + " → ");
-                others.awaitText("h1", "takes writes");
+                others.awaitText("h1", "accepts writes");
                 assertThat(others.text("#problems")).contains(primary + ": has not reported for");
                 assertThat(lonely.text("header"))
                         .contains("If " + primary + " is cut off, they may have a primary")

@@ -87,7 +87,7 @@ class RefusingPrimaryIT {
                 .isEqualTo(6);
         assertThat(get(cluster, primary, "/metrics").body()).containsPattern("quorate_writes_refused\\S+ 1");
         assertThat(get(cluster, primary, "/ui/now.json").body())
-                .contains("Nobody can write", CAUSE)
+                .contains("Writes are unavailable", CAUSE)
                 .doesNotContain("forgotten");
         assertThat(get(cluster, primary, "/primary").statusCode())
                 .as("the route for the repair")

@@ -123,7 +123,7 @@ class OddPageIT {
             assertThat(browser.texts("#list time"))
                     .containsExactly("3 min ago", "3 min ago", "2026-03-01 03:00:00 UTC by node-c's clock");
             assertThat(browser.text("#backups")).contains("Last proved backup 5 h ago");
-            assertThat(browser.text("h1")).isEqualTo("node-a takes writes");
+            assertThat(browser.text("h1")).isEqualTo("node-a accepts writes");
             assertThat(browser.text("#left")).matches("[0-4]\\.\\d s left");
             browser.lookOnAllScreens("wrong-clocks");
         }

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The page and {@code clusterctl} share no code beyond the agent's list of problems. Here both are shown the same cluster. */
+/** Shows the same cluster to the web page and to {@code clusterctl}, and checks that both use the shared summaries. */
 class PageAndStatusTest {
     private final MadeUpCluster cluster = new MadeUpCluster("orders");
 
@@ -130,10 +130,10 @@ class PageAndStatusTest {
                         .lines()
                         .toList()
                         .get(1))
-                .startsWith(Map.of("yes", "node-a takes writes", "not_known", "not known who writes: ")
+                .startsWith(Map.of("yes", "node-a accepts writes", "not_known", "Write availability is unknown: ")
                         .getOrDefault(
                                 writes,
-                                "nobody can write: " + page.path("detail").asText()));
+                                "Writes are unavailable: " + page.path("detail").asText()));
         assertThat(rows(page.path("problems"), "node", "what", "remedy"))
                 .isEqualTo(ProblemList.of(status).stream()
                         // The page has that as its headline.

@@ -40,6 +40,13 @@ public final class StatusAnswer {
     }
 
     public ClusterStatus status(ClusterView view, AnswerSource vantage) {
+        ClusterStatus.Builder status = statusWithoutProblems(view, vantage);
+        ProblemFinder.find(view, vantage).forEach(finding -> status.addProblems(problem(finding)));
+        return status.build();
+    }
+
+    /** Builds the status without searching for problems, for callers that only summarize it. */
+    public ClusterStatus.Builder statusWithoutProblems(ClusterView view, AnswerSource vantage) {
         ClusterState state = view.state();
         ClusterStatus.Builder status = ClusterStatus.newBuilder()
                 .setCluster(name(state))
@@ -58,8 +65,7 @@ public final class StatusAnswer {
         state.switchover().ifPresent(switchover -> status.setSwitchover(ModelCodec.toProto(switchover)));
         state.release().ifPresent(release -> status.setRelease(ReleaseCodec.toProto(release)));
         state.members().values().forEach(member -> status.addMembers(member(view, member)));
-        ProblemFinder.find(view, vantage).forEach(finding -> status.addProblems(problem(finding)));
-        return status.build();
+        return status;
     }
 
     public ClusterHistory history(ClusterView view, AnswerSource vantage) {

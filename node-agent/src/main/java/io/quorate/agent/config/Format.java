@@ -1,6 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.common.Durations;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
@@ -20,10 +21,8 @@ import java.util.regex.Pattern;
  * @param reader throws IllegalArgumentException or ArithmeticException for anything else
  */
 record Format<T>(Class<T> type, String unit, String allowed, Function<String, T> reader) {
-    private static final Map<String, Long> MILLIS = Map.of("ms", 1L, "s", 1_000L, "min", 60_000L, "h", 3_600_000L);
     private static final Map<String, Long> BYTES =
             Map.of("kB", 1L << 10, "MB", 1L << 20, "GB", 1L << 30, "TB", 1L << 40);
-    private static final Pattern DURATION_TEXT = Pattern.compile("([0-9]{1,9}) ?(ms|s|min|h)");
     private static final Pattern SIZE_TEXT = Pattern.compile("([0-9]{1,9}) ?(kB|MB|GB|TB)");
     private static final Pattern ROLE_TEXT = Pattern.compile("[a-z_][a-z0-9_]{0,62}");
 
@@ -69,7 +68,7 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
                 Duration.class,
                 "duration (ms, s, min, h)",
                 "a duration of " + range + ", written like 500ms, 6s or 2min",
-                text -> within(Duration.ofMillis(quantity(DURATION_TEXT, MILLIS, text)), min, max));
+                text -> within(Durations.parse(text).orElseThrow(() -> new IllegalArgumentException(text)), min, max));
     }
 
     /** Bytes, at least so many. */
@@ -78,7 +77,7 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
                 Long.class,
                 "size (kB, MB, GB, TB)",
                 "a size of " + Quantities.ofBytes(min) + " or more, written like 512kB, 16MB or 1GB",
-                text -> within(quantity(SIZE_TEXT, BYTES, text), min, Long.MAX_VALUE));
+                text -> within(bytes(text), min, Long.MAX_VALUE));
     }
 
     static Format<Integer> integer(int min, int max) {
@@ -99,12 +98,12 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
         });
     }
 
-    private static long quantity(Pattern pattern, Map<String, Long> units, String text) {
-        Matcher matcher = pattern.matcher(text);
+    private static long bytes(String text) {
+        Matcher matcher = SIZE_TEXT.matcher(text);
         if (!matcher.matches()) {
             throw new IllegalArgumentException(text);
         }
-        long factor = units.getOrDefault(matcher.group(2), 0L);
+        long factor = BYTES.getOrDefault(matcher.group(2), 0L);
         return Math.multiplyExact(Long.parseLong(matcher.group(1)), factor);
     }
 

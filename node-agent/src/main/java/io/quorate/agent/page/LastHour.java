@@ -71,7 +71,7 @@ final class LastHour {
     }
 
     private static Phase phase(Sight sight) {
-        return switch (Verdict.of(sight).writes()) {
+        return switch (Verdict.of(sight, sight.statusWithoutProblems()).writes()) {
             case YES -> sight.state().pause().holdsDecisions() ? Phase.PAUSED : Phase.WRITES;
             case NOT_KNOWN -> Phase.NOT_KNOWN;
             case NO -> Phase.NO_WRITES;

@@ -10,9 +10,12 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.common.status.BackupState;
+import io.quorate.common.status.DurabilitySummary;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
+import io.quorate.proto.v1.ClusterStatus;
 import java.util.Optional;
 
 /** How the cluster is now. What is not known is absent. Pure. */
@@ -30,7 +33,8 @@ final class NowDocument {
                 .put("events", state.decisions().count());
         sight.source().leader().ifPresent(leader -> json.put("coordinator", leader.name()));
         state.switchover().ifPresent(pending -> json.put("under_way", Wording.pending(pending)));
-        Verdict verdict = Verdict.of(sight);
+        ClusterStatus status = sight.statusWithoutProblems();
+        Verdict verdict = Verdict.of(sight, status);
         json.put("writes", Wording.word(verdict.writes()))
                 .put("headline", verdict.headline())
                 .put("detail", verdict.detail());
@@ -39,9 +43,11 @@ final class NowDocument {
         ArrayNode nodes = json.putArray("nodes");
         state.members().values().forEach(member -> node(nodes.addObject(), member, sight.view()));
         state.lease().ifPresent(lease -> lease(json.putObject("lease"), lease, sight.view()));
-        Commits commits = Commits.of(state);
-        json.putObject("commits").put("tone", Wording.word(commits.tone())).put("words", commits.words());
-        Backups.write(json.putObject("backups"), sight.view());
+        DurabilitySummary durability = DurabilitySummary.of(status);
+        json.putObject("commits")
+                .put("tone", Wording.word(durability.level()))
+                .put("words", "Durability is " + durability.mode() + ": " + durability.description() + ".");
+        backups(json.putObject("backups"), status);
         Epochs.write(json.putArray("epochs"), state, arrivals);
         return json;
     }
@@ -80,6 +86,19 @@ final class NowDocument {
             ArrayNode settings = json.putArray("restart_for");
             remarks.problems().forEach(text -> Discretion.awaitingRestart(text).ifPresent(settings::add));
         });
+    }
+
+    private static void backups(ObjectNode json, ClusterStatus status) {
+        Optional<BackupState> backups = BackupState.of(status);
+        json.put("wanted", backups.filter(BackupState::areWanted).isPresent());
+        backups.flatMap(BackupState::backupAge).ifPresent(age -> json.put("backup_age_ms", age));
+        backups.flatMap(BackupState::proofAge).ifPresent(age -> json.put("proof_age_ms", age));
+        backups.flatMap(BackupState::dumpAge).ifPresent(age -> json.put("dump_age_ms", age));
+        BackupState.archiveLag(status).ifPresent(lag -> json.put("archive_lag_bytes", lag));
+        ArrayNode work = json.putArray("work");
+        BackupState.runningJobs(status, Discretion::ofRule).forEach(work::add);
+        ArrayNode alarms = json.putArray("alarms");
+        backups.ifPresent(state -> state.alarms().forEach(alarms::add));
     }
 
     private static void lease(ObjectNode json, Lease lease, ClusterView view) {

@@ -1,9 +1,11 @@
 package io.quorate.agent.page;
 
+import io.quorate.agent.api.StatusAnswer;
 import io.quorate.agent.decision.operator.AnswerSource;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.ClusterStatus;
 import java.util.List;
 import java.util.function.Function;
 
@@ -20,6 +22,13 @@ public record Sight(ClusterView view, AnswerSource source) {
 
     ClusterState state() {
         return view.state();
+    }
+
+    /** Converts this view to the message that the shared summaries in {@code io.quorate.common.status} read. */
+    ClusterStatus statusWithoutProblems() {
+        return new StatusAnswer(state().cluster())
+                .statusWithoutProblems(view, source)
+                .build();
     }
 
     NodeId self() {

@@ -6,6 +6,7 @@ import io.quorate.agent.decision.operator.ProblemFinder;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.common.status.WritablePrimary;
 import io.quorate.consensus.model.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,7 +46,7 @@ record Trouble(Harm harm, Optional<NodeId> node, String what, String remedy) {
 
     /** {@code clusterctl} adds this to what the agents find. */
     private static Optional<Finding> waitingWrites(Sight sight) {
-        return Verdict.obstacle(sight.view())
+        return WritablePrimary.clusterObstacle(sight.statusWithoutProblems())
                 .filter(why -> sight.isInTouch() && sight.view().primary().isPresent())
                 .map(why -> new Finding(
                         Harm.WRITES_WAIT,

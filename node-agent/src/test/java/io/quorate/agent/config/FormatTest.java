@@ -12,14 +12,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FormatTest {
 
     @ParameterizedTest
-    @CsvSource({"500ms, 500", "6s, 6000", "6 s, 6000", "2min, 120000", "1h, 3600000"})
+    @CsvSource({"500ms, 500", "6s, 6000", "6 s, 6000", "2min, 120000", "2m, 120000", "1.5s, 1500", "1h, 3600000"})
     void durations_have_a_unit(String text, long millis) {
         assertThat(Format.duration(Duration.ZERO, Duration.ofHours(1)).read(text))
                 .isEqualTo(Duration.ofMillis(millis));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"6", "6m", "-1s", "1.5s", "PT6S", "s", "", "2h", "9999999999s"})
+    @ValueSource(strings = {"6", "6d", "-1s", "PT6S", "s", "", "2h", "9999999999s"})
     void other_durations_are_refused(String text) {
         assertThatThrownBy(() ->
                         Format.duration(Duration.ZERO, Duration.ofHours(1)).read(text))

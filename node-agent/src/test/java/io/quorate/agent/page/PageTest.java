@@ -86,7 +86,7 @@ class PageTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             GET /ui/                      | 302 | location: ../ui
-            GET /ui/now.json              | 200 | node-a takes writes
+            GET /ui/now.json              | 200 | node-a accepts writes
             GET /ui/hour.json             | 200 | "steps":360
             GET /ui/events.json?before=7  | 200 | "events":[]
             GET /ui/events.json?before=-1 | 400 | parameter before is '-1': allowed is the number of an event
@@ -135,7 +135,7 @@ class PageTest {
             assertThat(ask("GET /primary")).startsWith("HTTP/1.1 503").contains("\"role\"");
 
             sight.complete(Sights.healthy());
-            assertThat(read(waiting)).contains("node-a takes writes");
+            assertThat(read(waiting)).contains("node-a accepts writes");
         }
     }
 

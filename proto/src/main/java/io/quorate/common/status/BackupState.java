@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * What the nodes say of backups, dumps and the archive, taken together. Ages are milliseconds; what nobody knows is empty.
@@ -65,14 +66,25 @@ public record BackupState(
                 least(present, BackupFigures::hasProofAgeMs, BackupFigures::getProofAgeMs),
                 least(present, BackupFigures::hasDumpAgeMs, BackupFigures::getDumpAgeMs),
                 archiveLag(status),
-                heard.stream()
-                        .flatMap(node ->
-                                node.getBackups().getWorkList().stream().map(work -> node.getNode() + " " + work))
-                        .toList(),
+                runningJobs(status, UnaryOperator.identity()),
                 heard.stream()
                         .flatMap(node -> node.getBackups().getAlarmsList().stream())
                         .distinct()
                         .toList());
+    }
+
+    /**
+     * Returns one line for each backup job that runs on a reachable node.
+     *
+     * @param redactor applied to the description of each job before the node name is prepended
+     */
+    public static List<String> runningJobs(ClusterStatus status, UnaryOperator<String> redactor) {
+        return status.getMembersList().stream()
+                .filter(MemberStatus::getReachable)
+                .map(MemberStatus::getStatus)
+                .flatMap(node ->
+                        node.getBackups().getWorkList().stream().map(job -> node.getNode() + " " + redactor.apply(job)))
+                .toList();
     }
 
     private static Optional<Long> least(

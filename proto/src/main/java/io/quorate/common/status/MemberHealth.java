@@ -11,9 +11,11 @@ import java.util.Optional;
 /** What a member's agent has found in its PostgreSQL. An agent of an earlier version reports nothing, which is not a failure. */
 public final class MemberHealth {
     private final NodeStatus status;
+    private final boolean includesDetails;
 
-    private MemberHealth(NodeStatus status) {
+    private MemberHealth(NodeStatus status, boolean includesDetails) {
         this.status = status;
+        this.includesDetails = includesDetails;
     }
 
     /** Ignores the last report of a member that is unreachable. */
@@ -21,7 +23,8 @@ public final class MemberHealth {
         return new MemberHealth(
                 MemberView.of(member).isIn(MemberState.UNREACHABLE)
                         ? NodeStatus.getDefaultInstance()
-                        : member.getStatus());
+                        : member.getStatus(),
+                true);
     }
 
     public static MemberHealth ofPrimary(ClusterStatus cluster) {
@@ -29,6 +32,11 @@ public final class MemberHealth {
                 .filter(member -> member.getMember().getName().equals(cluster.getPrimary()))
                 .findFirst()
                 .orElse(MemberStatus.getDefaultInstance()));
+    }
+
+    /** Returns a copy that reports only the summary of each finding, because its detail can name databases and paths. */
+    public MemberHealth withoutDetails() {
+        return new MemberHealth(status, false);
     }
 
     /** Returns why the server refuses clients or their writes. */
@@ -72,10 +80,10 @@ public final class MemberHealth {
         return status.getHealth().getFindingsList().stream()
                 .filter(finding -> finding.getEffect() == effect)
                 .findFirst()
-                .map(MemberHealth::text);
+                .map(this::text);
     }
 
-    private static String text(HealthFinding finding) {
-        return finding.getSummary() + ": " + finding.getDetail();
+    private String text(HealthFinding finding) {
+        return includesDetails ? finding.getSummary() + ": " + finding.getDetail() : finding.getSummary();
     }
 }

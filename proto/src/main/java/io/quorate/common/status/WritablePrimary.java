@@ -26,14 +26,21 @@ public final class WritablePrimary {
 
     /** What is in the way of the next write; empty when nothing is. */
     public static Optional<String> obstacle(ClusterStatus status) {
+        return obstacle(status, MemberHealth.ofPrimary(status));
+    }
+
+    static Optional<String> obstacle(ClusterStatus status, MemberHealth primaryHealth) {
         return clusterObstacle(status)
-                .or(() ->
-                        MemberHealth.ofPrimary(status).refusal().map(why -> "on " + status.getPrimary() + ", " + why));
+                .or(() -> primaryHealth.refusal().map(why -> "on " + status.getPrimary() + ", " + why));
     }
 
     /** Returns why it is unknown whether the primary's PostgreSQL accepts writes. */
     public static Optional<String> uncertainty(ClusterStatus status) {
-        return MemberHealth.ofPrimary(status).uncertainty().map(why -> "on " + status.getPrimary() + ", " + why);
+        return uncertainty(status, MemberHealth.ofPrimary(status));
+    }
+
+    static Optional<String> uncertainty(ClusterStatus status, MemberHealth primaryHealth) {
+        return primaryHealth.uncertainty().map(why -> "on " + status.getPrimary() + ", " + why);
     }
 
     /** Considers the lease, the epoch and the standbys, but not what the primary's PostgreSQL refuses. */

@@ -162,7 +162,7 @@ class StatusCommandTest {
 
         assertThat(out.text.toString())
                 .containsSubsequence(
-                        "n1 takes writes\n",
+                        "n1 accepts writes\n",
                         "last change of primary: n3 -> n1; no acknowledged write was lost\n",
                         "problems:\n  n3: not reachable",
                         "NAME  ROLE",

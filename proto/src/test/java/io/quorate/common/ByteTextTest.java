@@ -1,11 +1,11 @@
-package io.quorate.client.render;
+package io.quorate.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class QuantitiesTest {
+class ByteTextTest {
     @ParameterizedTest
     @CsvSource({
         "0, 0 B",
@@ -17,6 +17,6 @@ class QuantitiesTest {
         "9223372036854775807, 8.0 EB"
     })
     void bytes_are_told_as_postgresql_tells_them(long count, String expected) {
-        assertThat(Quantities.bytes(count)).isEqualTo(expected);
+        assertThat(ByteText.of(count)).isEqualTo(expected);
     }
 }
