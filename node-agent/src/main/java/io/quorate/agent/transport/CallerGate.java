@@ -156,7 +156,9 @@ public final class CallerGate implements ServerInterceptor {
         if (allowed.contains(caller.role())) {
             return Optional.empty();
         }
-        String what = method.substring(method.indexOf('/') + 1);
+        String name = method.substring(method.indexOf('/') + 1);
+        // A restore uses the same method, and the request has not been read yet.
+        String what = name.equals("UpgradeServer") ? "a restore or a change of the major version" : name;
         return Optional.of(Status.PERMISSION_DENIED.withDescription(caller.sentence() + ": " + what + " needs "
                 + (allowed.contains(Role.OPERATOR) ? "an operator" : "a node")));
     }

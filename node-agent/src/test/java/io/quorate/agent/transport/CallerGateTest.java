@@ -120,8 +120,9 @@ class CallerGateTest {
             String name = String.valueOf(method.getBareMethodName());
             if (!name.matches("(Get|Explain|Check).*")) {
                 changing.add(name);
+                String operation = name.equals("UpgradeServer") ? "a restore or a change of the major version" : name;
                 assertThatThrownBy(() -> ask(grafana, method))
-                        .hasMessageStartingWith("PERMISSION_DENIED: grafana is a viewer: " + name + " needs ");
+                        .hasMessageStartingWith("PERMISSION_DENIED: grafana is a viewer: " + operation + " needs ");
             }
         }
         assertThat(changing).contains("Switchover", "Failover", "RemoveMember", "ChangeSettings", "Join");
