@@ -33,4 +33,15 @@ final class ReleasedPrograms {
                 .isZero();
         return sources.resolve("deploy/target/quorate-" + System.getProperty("quorate.version") + ".tar.gz");
     }
+
+    /** Unpacks a distribution archive into the folder, and returns the path of its {@code clusterctl}. */
+    static Path unpackClusterctl(Path archive, Path folder) throws IOException {
+        Path home = Files.createDirectory(folder.resolve("unpacked"));
+        ProgramRun run = ProgramRun.of(
+                Map.of(),
+                BUILDING,
+                List.of("tar", "xzf", archive.toString(), "--strip-components=1", "-C", home.toString()));
+        assertThat(run.exitCode()).as(run.output()).isZero();
+        return home.resolve("bin/clusterctl");
+    }
 }

@@ -1,5 +1,6 @@
 package io.quorate.deploy.cluster;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,6 +97,38 @@ class RollingUpgradeIT {
             cluster.succeed("clusterctl", "check", "backup", "archive");
             assertThat(repository.labels()).containsAll(releasedBackups).hasSizeGreaterThan(releasedBackups.size() + 1);
         }
+    }
+
+    /** The released client recognizes a forced failover only by the start of its stored reason. */
+    @Test
+    void the_released_clusterctl_reports_a_forced_failover_of_new_agents() throws IOException {
+        Path clusterctl =
+                ReleasedPrograms.unpackClusterctl(ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder), folder);
+        try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
+            String target = cluster.dataNamesBut(cluster.status().primary().orElseThrow())
+                    .get(0);
+            cluster.succeed("clusterctl", "failover", "--to", target, "--yes");
+            cluster.awaitWhole(AGENT);
+
+            assertThat(cluster.history().findValuesAsText("reason_code")).endsWith("forced_failover");
+            // These sentences belong to the released program, so they never change.
+            assertThat(watchOnce(clusterctl, cluster, target))
+                    .containsPattern("last change of primary: .* -> " + target
+                            + "; (whether writes were lost is not known|at least .* of WAL were lost)")
+                    .doesNotContain("no acknowledged write was lost");
+        }
+    }
+
+    /** Runs {@code status --watch} until it has printed its first screen. It exits when its output is closed. */
+    private static String watchOnce(Path clusterctl, LocalCluster cluster, String node) {
+        Map<String, String> environment = Map.of(
+                "JAVA_HOME", requireNonNull(System.getProperty("java.home")),
+                "CLUSTERCTL_ENDPOINTS", "127.0.0.1:" + cluster.apiPort(node),
+                "CLUSTERCTL_ACCESS",
+                        cluster.node(node).resolve("state/tls/operator.pem").toString());
+        String script = "\"$0\" status --watch=1 --timeout=30 | sed '/^epochs:/q'";
+        return ProgramRun.of(environment, AGENT, List.of("bash", "-c", script, clusterctl.toString()))
+                .output();
     }
 
     private static void assertSessions(InsertLoad load, int expected) {

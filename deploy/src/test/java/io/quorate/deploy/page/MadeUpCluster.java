@@ -131,6 +131,10 @@ final class MadeUpCluster implements AutoCloseable {
                 isConfirmed -> new AnswerSource(SELF, leader, 3, true, isConfirmed, Optional.empty()));
     }
 
+    ClusterView view() {
+        return sight().view();
+    }
+
     ClusterStatus status() {
         Sight sight = sight();
         return new StatusAnswer(name).status(sight.view(), sight.source());

@@ -1,0 +1,155 @@
+package io.quorate.deploy.page;
+
+import static io.quorate.consensus.model.ClusterStates.NODE_A;
+import static io.quorate.consensus.model.ClusterStates.NODE_B;
+import static io.quorate.consensus.model.ClusterStates.NODE_C;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.agent.decision.ClusterAction;
+import io.quorate.agent.decision.ClusterRules;
+import io.quorate.agent.observation.CoordinatorView;
+import io.quorate.agent.observation.Hearing;
+import io.quorate.client.render.HistoryText;
+import io.quorate.client.render.StatusTable;
+import io.quorate.client.render.Style;
+import io.quorate.consensus.codec.ModelCodec;
+import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
+import io.quorate.consensus.command.ClusterCommand.RenewLease;
+import io.quorate.consensus.command.ClusterCommand.ReportPromoted;
+import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
+import io.quorate.consensus.command.Transition;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Switchover;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import io.quorate.consensus.statemachine.ClusterStateMachine;
+import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.NodeState;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Follows the cause of a promotion from the coordinator's rules through the state machine and the API to the output of
+ * {@code clusterctl} and the web page. The test supplies no reason text of its own. Durability is {@code quorum}.
+ */
+class PromotionCauseTest {
+    private static final String NO_LOSS = "no acknowledged write was lost";
+    private static final WalPosition END_OF_WAL = ClusterStates.position("0/3000100");
+    private static final Duration LONG_AGO = Duration.ofMinutes(1);
+
+    private final MadeUpCluster cluster = new MadeUpCluster("orders");
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    @Test
+    void a_forced_failover_is_never_reported_as_lossless() throws IOException {
+        losePrimary(ClusterStates.expired());
+        apply(new BeginSwitchover(1, Switchover.Kind.FAILOVER, Optional.empty(), NODE_B, "alice"));
+        electAndPromote();
+
+        assertReported("forced_failover", "not_known");
+    }
+
+    @Test
+    void an_automatic_failover_loses_no_acknowledged_write() throws IOException {
+        losePrimary(ClusterStates.expired());
+        electAndPromote();
+
+        assertReported("lease_expired", "nothing");
+    }
+
+    @Test
+    void a_switchover_loses_no_acknowledged_write() throws IOException {
+        losePrimary(ClusterStates.released());
+        electAndPromote();
+
+        assertReported("switchover", "nothing");
+    }
+
+    @Test
+    void a_code_of_a_later_version_is_never_reported_as_lossless() {
+        losePrimary(ClusterStates.expired());
+        electAndPromote();
+        ClusterHistory history = cluster.history().toBuilder()
+                .setReasonCodes(1, "scheduled_rotation")
+                .build();
+
+        assertThat(watch(history)).contains("epochs:").doesNotContain(NO_LOSS);
+    }
+
+    private void assertReported(String code, String loss) throws IOException {
+        ClusterHistory current = cluster.history();
+        ClusterHistory fromOlderAgent = current.toBuilder().clearReasonCodes().build();
+        assertThat(current.getReasonCodes(1)).isEqualTo(code);
+        for (ClusterHistory history : List.of(current, fromOlderAgent)) {
+            assertThat(new ObjectMapper()
+                            .readTree(HistoryText.json(history))
+                            .at("/1/reason_code")
+                            .asText())
+                    .isEqualTo(code);
+            String output = watch(history);
+            assertThat(output).contains(history.getPromotions(1).getReason());
+            assertThat(output.contains(NO_LOSS)).as(output).isEqualTo(loss.equals("nothing"));
+        }
+        assertThat(cluster.document("now.json").at("/epochs/0/loss").asText()).isEqualTo(loss);
+    }
+
+    private String watch(ClusterHistory history) {
+        return new StatusTable(Style.PLAIN).watched(cluster.status(), Optional.of(history));
+    }
+
+    /** Leaves the cluster without a lease holder, and makes both standbys promise the same WAL position. */
+    private void losePrimary(ClusterState vacant) {
+        cluster.change(state -> ClusterStates.quorum(vacant));
+        cluster.silence(NODE_A);
+        for (NodeId standby : List.of(NODE_B, NODE_C)) {
+            cluster.says(
+                    standby,
+                    status -> status.setState(NodeState.NODE_STATE_CATCHING_UP)
+                            .clearUpstream()
+                            .setLsn(END_OF_WAL.lsn().value())
+                            .setCutAfterEpoch(ClusterStates.EPOCH.number())
+                            .setCutPosition(ModelCodec.toProto(END_OF_WAL)));
+        }
+    }
+
+    private void electAndPromote() {
+        CoordinatorView view = new CoordinatorView(
+                NODE_B,
+                cluster.view(),
+                LONG_AGO,
+                Duration.ZERO,
+                LONG_AGO,
+                Duration.ZERO,
+                LONG_AGO,
+                Hearing.NONE,
+                false);
+        assertThat(ClusterRules.decide(view).action())
+                .isInstanceOfSatisfying(ClusterAction.Propose.class, grant -> apply(grant.command()));
+        Epoch epoch = ClusterStates.EPOCH.next();
+        Timeline timeline = new Timeline(3);
+        apply(new RenewLease(NODE_B, epoch, Optional.empty(), Optional.empty()));
+        apply(new ReserveTimeline(NODE_B, epoch, timeline));
+        apply(new ReportPromoted(NODE_B, epoch, timeline, ClusterStates.TIMELINE, END_OF_WAL.lsn()));
+    }
+
+    private void apply(ClusterCommand command) {
+        cluster.change(state -> {
+            Transition transition = ClusterStateMachine.apply(state, command);
+            assertThat(transition.rejection()).as("%s", command).isEmpty();
+            return transition.state();
+        });
+    }
+}
