@@ -26,6 +26,8 @@ import io.quorate.client.cli.server.UpgradeServerCommand;
 import io.quorate.client.cli.settings.BackupDumpsCommand;
 import io.quorate.client.cli.settings.BackupSetupCommand;
 import io.quorate.client.cli.settings.SettingsCommand;
+import io.quorate.common.CommandGroup;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine;
@@ -33,40 +35,41 @@ import picocli.CommandLine.Command;
 
 /** The commands below clusterctl. Each is made only when it is asked for: picocli reads its annotations then, which takes a while. */
 final class CommandSet {
+    static final List<CommandGroup> GROUPS = List.of(
+            CommandGroup.of("Monitoring", "status", "check", "wait", "events", "history", "explain", "lease"),
+            CommandGroup.of("Switchover and failover", "switchover", "failover", "pause", "resume"),
+            CommandGroup.of("Configuration and maintenance", "settings", "reload", "restart", "upgrade-server"),
+            CommandGroup.of("Cluster membership", "member", "reinit", "detach"),
+            CommandGroup.of("Backup and recovery", "backup", "restore", "recover-quorum"),
+            CommandGroup.of("Client connections", "uri", "follow"),
+            CommandGroup.of("Other commands", "completion", "version"));
+
     /** In the order of the help. */
-    static final List<String> NAMES = List.of(
-            "status",
-            "switchover",
-            "failover",
-            "reload",
-            "restart",
-            "reinit",
-            "upgrade-server",
-            "backup",
-            "restore",
-            "pause",
-            "resume",
-            "history",
-            "events",
-            "explain",
-            "lease",
-            "wait",
-            "check",
-            "recover-quorum",
-            "release",
-            "member",
-            "settings",
-            "uri",
-            "follow",
-            "completion",
-            "version");
+    static final List<String> NAMES = names();
+
+    /** The former name of {@code detach}, which remains as a hidden alias. */
+    static final String DETACH_ALIAS = "release";
 
     private CommandSet() {}
+
+    /** Uses no stream, because this runs at every start and linking a lambda takes milliseconds. */
+    private static List<String> names() {
+        List<String> names = new ArrayList<>();
+        for (CommandGroup group : GROUPS) {
+            names.addAll(group.commands());
+        }
+        return List.copyOf(names);
+    }
+
+    /** Returns true if the word is the name or the alias of a command. */
+    static boolean isCommand(String word) {
+        return NAMES.contains(word) || word.equals(DETACH_ALIAS);
+    }
 
     /** The first word that is a command's name; whatever stands before it is an option of clusterctl, the value of one, or wrong. */
     static Optional<String> firstIn(String... typed) {
         for (String word : typed) {
-            if (NAMES.contains(word)) {
+            if (isCommand(word)) {
                 return Optional.of(word);
             }
         }
@@ -95,7 +98,7 @@ final class CommandSet {
             case "wait" -> new WaitCommand(invocation);
             case "check" -> new CheckCommand(invocation);
             case "recover-quorum" -> new RecoverQuorumCommand(invocation);
-            case "release" -> new ReleaseCommand(invocation);
+            case "detach", DETACH_ALIAS -> new ReleaseCommand(invocation);
             case "member" -> MemberCommand.of(invocation);
             case "settings" -> SettingsCommand.of(invocation);
             case "uri" -> new UriCommand(invocation);

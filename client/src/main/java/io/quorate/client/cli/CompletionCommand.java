@@ -22,7 +22,8 @@ import picocli.CommandLine.TypeConversionException;
             "Prints a script with which the shell completes commands, options and their values.",
             "  bash  clusterctl completion bash >~/.local/share/bash-completion/completions/clusterctl",
             "  zsh   clusterctl completion zsh >~/.clusterctl.zsh, and in ~/.zshrc: source ~/.clusterctl.zsh"
-        })
+        },
+        footer = "  clusterctl completion bash")
 final class CompletionCommand implements Callable<Integer> {
     private final Invocation invocation;
 

@@ -52,10 +52,7 @@ final class PlainQuestion {
     /** @return false for another option, one that was given before, or a value that is not plainly right */
     private boolean take(String option, String value) {
         String name = option.equals("-o") ? "--output" : option;
-        return given.add(name)
-                && !value.startsWith("-")
-                && !CommandSet.NAMES.contains(value)
-                && options.take(name, value);
+        return given.add(name) && !value.startsWith("-") && !CommandSet.isCommand(value) && options.take(name, value);
     }
 
     private Optional<Callable<Integer>> command(String name, Invocation invocation) {

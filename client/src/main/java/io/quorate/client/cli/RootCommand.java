@@ -25,7 +25,12 @@ import picocli.CommandLine.Spec;
         description = "Shows and commands a Quorate cluster through its agents.",
         synopsisSubcommandLabel = "COMMAND",
         versionProvider = RootCommand.OwnVersion.class,
-        sortOptions = false)
+        sortOptions = false,
+        footer = {
+            "  clusterctl status",
+            "  clusterctl --access alice.pem switchover --to n2",
+            "  clusterctl backup setup --help"
+        })
 final class RootCommand implements Callable<Integer> {
     private static final int HELP_WIDTH = 100;
 
@@ -70,6 +75,12 @@ final class RootCommand implements Callable<Integer> {
         Invocation invocation = new Invocation(shell, root.options);
         CommandLine commandLine = new CommandLine(root);
         commands.forEach(name -> commandLine.addSubcommand(name, CommandSet.make(name, invocation)));
+        if (commands.equals(CommandSet.NAMES)) {
+            String alias = CommandSet.DETACH_ALIAS;
+            HelpLayout.addHiddenAlias(commandLine, alias, CommandSet.make(alias, invocation));
+            HelpLayout.groupCommands(commandLine, CommandSet.GROUPS);
+        }
+        HelpLayout.showExamples(commandLine);
         describeExitCodes(commandLine);
         commandLine.getSubcommands().values().forEach(RootCommand::describeExitCodes);
         return commandLine
@@ -102,9 +113,7 @@ final class RootCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         throw new ParameterException(
-                spec.commandLine(),
-                "no command given, expected one of "
-                        + String.join(", ", spec.subcommands().keySet()));
+                spec.commandLine(), "no command given, expected one of " + String.join(", ", CommandSet.NAMES));
     }
 
     /** Reads the version only when it is asked for. */

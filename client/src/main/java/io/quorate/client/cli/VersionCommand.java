@@ -15,7 +15,8 @@ import picocli.CommandLine.Command;
         name = "version",
         sortOptions = false,
         description =
-                "Tells the versions of clusterctl, and of the agents and their PostgreSQL if endpoints are given.")
+                "Tells the versions of clusterctl, and of the agents and their PostgreSQL if endpoints are given.",
+        footer = "  clusterctl version")
 final class VersionCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

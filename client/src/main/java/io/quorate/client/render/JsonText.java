@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One JSON document. Jackson's generator alone: its object mapper would cost a third of clusterctl's start-up. */
-final class JsonText {
+public final class JsonText {
     private final JsonGenerator generator;
 
     private JsonText(JsonGenerator generator) {
@@ -20,12 +20,12 @@ final class JsonText {
     }
 
     /** Writes the document's content. */
-    interface Body {
+    public interface Body {
         void write(JsonText json) throws IOException;
     }
 
     /** Indented, ended by a line feed. */
-    static String of(Body body) {
+    public static String of(Body body) {
         StringWriter text = new StringWriter();
         try (JsonGenerator generator = new JsonFactory().createGenerator(text)) {
             generator.setPrettyPrinter(printer());
@@ -43,30 +43,30 @@ final class JsonText {
         return new DefaultPrettyPrinter(separators).withObjectIndenter(indenter).withArrayIndenter(indenter);
     }
 
-    void object(Body fields) throws IOException {
+    public void object(Body fields) throws IOException {
         generator.writeStartObject();
         fields.write(this);
         generator.writeEndObject();
     }
 
-    void object(String name, Body fields) throws IOException {
+    public void object(String name, Body fields) throws IOException {
         generator.writeFieldName(name);
         object(fields);
     }
 
-    void array(Body elements) throws IOException {
+    public void array(Body elements) throws IOException {
         generator.writeStartArray();
         elements.write(this);
         generator.writeEndArray();
     }
 
-    void array(String name, Body elements) throws IOException {
+    public void array(String name, Body elements) throws IOException {
         generator.writeFieldName(name);
         array(elements);
     }
 
     /** An array of texts. */
-    void texts(String name, Iterable<String> values) throws IOException {
+    public void texts(String name, Iterable<String> values) throws IOException {
         generator.writeArrayFieldStart(name);
         for (String value : values) {
             generator.writeString(value);
@@ -74,25 +74,25 @@ final class JsonText {
         generator.writeEndArray();
     }
 
-    void field(String name, @Nullable String value) throws IOException {
+    public void field(String name, @Nullable String value) throws IOException {
         // Writes null for null.
         generator.writeStringField(name, value);
     }
 
-    void field(String name, long value) throws IOException {
+    public void field(String name, long value) throws IOException {
         generator.writeNumberField(name, value);
     }
 
-    void field(String name, boolean value) throws IOException {
+    public void field(String name, boolean value) throws IOException {
         generator.writeBooleanField(name, value);
     }
 
-    void nothing(String name) throws IOException {
+    public void nothing(String name) throws IOException {
         generator.writeNullField(name);
     }
 
     /** A number; null when it is not known. */
-    void number(String name, Optional<? extends Number> value) throws IOException {
+    public void number(String name, Optional<? extends Number> value) throws IOException {
         if (value.isPresent()) {
             field(name, value.get().longValue());
         } else {
@@ -101,7 +101,7 @@ final class JsonText {
     }
 
     /** True or false; null when it is not known. */
-    void flag(String name, Optional<Boolean> value) throws IOException {
+    public void flag(String name, Optional<Boolean> value) throws IOException {
         if (value.isPresent()) {
             field(name, value.get().booleanValue());
         } else {
@@ -110,7 +110,7 @@ final class JsonText {
     }
 
     /** A text; null when it is not known. */
-    void text(String name, Optional<String> value) throws IOException {
+    public void text(String name, Optional<String> value) throws IOException {
         field(name, value.orElse(null));
     }
 }

@@ -20,7 +20,7 @@ public record LineWidth(int columns) {
     private static final int LEAST = 40;
 
     /** Lines, each ended by a line feed, as they were or broken. */
-    String fit(String lines) {
+    public String fit(String lines) {
         return columns < LEAST
                 ? lines
                 : lines.lines().map(this::broken).map(line -> line + "\n").collect(Collectors.joining());

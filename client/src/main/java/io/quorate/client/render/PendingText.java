@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Settings that wait for a restart. */
-final class PendingText {
+public final class PendingText {
     private PendingText() {}
 
-    static String of(List<PendingRestart> settings) {
+    public static String of(List<PendingRestart> settings) {
         return settings.stream().map(PendingText::of).collect(Collectors.joining(", "));
     }
 
@@ -19,7 +19,7 @@ final class PendingText {
     }
 
     /** As the field {@code pending_restarts}. */
-    static void write(JsonText json, List<PendingRestart> settings) throws IOException {
+    public static void write(JsonText json, List<PendingRestart> settings) throws IOException {
         json.array("pending_restarts", array -> {
             for (PendingRestart setting : settings) {
                 array.object(fields -> {

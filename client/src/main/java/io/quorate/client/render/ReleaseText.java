@@ -7,7 +7,7 @@ import io.quorate.proto.v1.MemberKind;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What {@code clusterctl release} will do, and has done. */
+/** What {@code clusterctl detach} will do, and has done. */
 public final class ReleaseText {
     private ReleaseText() {}
 
@@ -25,7 +25,7 @@ public final class ReleaseText {
                 .collect(Collectors.joining(", "));
         return "This ends cluster " + status.getCluster() + ". Clients cannot write from then on.\n"
                 + "1. PostgreSQL on " + holder
-                + " stops. Until then 'clusterctl release --cancel' has the cluster go on.\n"
+                + " stops. Until then 'clusterctl detach --cancel' has the cluster go on.\n"
                 + "2. Its data" + in(directory)
                 + " become those of an ordinary PostgreSQL. 'quorate-agent stop' there waits for that. Then start it"
                 + " as you would without Quorate: it is writable.\n"
@@ -48,7 +48,7 @@ public final class ReleaseText {
                         + ", run 'quorate-agent stop', which waits until the data" + in(directory)
                         + " are free. Then start PostgreSQL there as you would without Quorate; the agent's log ends with a command for it\n"
                 : "not released yet" + after + ": PostgreSQL on " + release.getHolder()
-                        + " has not stopped; 'clusterctl status' tells more, 'clusterctl release --cancel' has the cluster go on\n";
+                        + " has not stopped; 'clusterctl status' tells more, 'clusterctl detach --cancel' has the cluster go on\n";
     }
 
     /** One line ended by a line feed. */

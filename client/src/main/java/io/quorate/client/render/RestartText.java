@@ -2,7 +2,6 @@ package io.quorate.client.render;
 
 import io.quorate.client.view.RollPlan;
 import io.quorate.common.Durations;
-import io.quorate.proto.v1.SwitchoverProgress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,15 +12,6 @@ public final class RestartText {
 
     public RestartText(RollPlan plan) {
         this.plan = plan;
-    }
-
-    /** One line without a line feed, in the columns of a switchover's phases. */
-    public static String progress(long elapsedMs, String phase, String detail) {
-        return SwitchoverText.phase(SwitchoverProgress.newBuilder()
-                .setElapsedMs(elapsedMs)
-                .setPhase(phase)
-                .setDetail(detail)
-                .build());
     }
 
     public String question(String cluster) {

@@ -1,7 +1,6 @@
 package io.quorate.client.render;
 
 import io.quorate.proto.v1.RetainedData;
-import java.util.List;
 import java.util.function.LongFunction;
 
 /** Describes the return to a retained data directory. */
@@ -23,27 +22,5 @@ public final class RetainedText {
                 + "), which is retained in " + data.getPath() + " on " + node + ".\n"
                 + "Clients lose every change that was committed since then. The present data are retained on " + node
                 + ", and the standbys are cloned again.\n";
-    }
-
-    /** Returns the report of a completed {@code restore --undo}, ended by a line feed. */
-    public String undone(long elapsedMs) {
-        return RestartText.progress(elapsedMs, "undone", node + " accepts writes") + "\nThe cluster has its state of "
-                + stoppedAt + " again. The restored data are retained on " + node
-                + " ('clusterctl status' names the directory).\n"
-                + "The standbys are being cloned ('clusterctl wait --for healthy' waits for them).\n";
-    }
-
-    /** Returns the JSON object of {@code restore --undo}. */
-    public String undoJson(boolean isDryRun, List<String> warnings, long elapsedMs) {
-        return JsonText.of(json -> json.object(fields -> {
-            fields.field("command", "restore");
-            fields.field("result", isDryRun ? "possible" : "undone");
-            fields.field("undo", true);
-            fields.field("node", node);
-            fields.field("directory", data.getPath());
-            fields.field("returns_to", stoppedAt);
-            fields.texts("warnings", warnings);
-            fields.field("elapsed_ms", elapsedMs);
-        }));
     }
 }

@@ -8,15 +8,15 @@ public enum Style {
 
     private static final String RESET = "\u001b[0m";
 
-    String bold(String text) {
+    public String bold(String text) {
         return wrap("\u001b[1m", text);
     }
 
-    String red(String text) {
+    public String red(String text) {
         return wrap("\u001b[31m", text);
     }
 
-    String yellow(String text) {
+    public String yellow(String text) {
         return wrap("\u001b[33m", text);
     }
 

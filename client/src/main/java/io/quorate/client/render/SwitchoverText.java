@@ -2,11 +2,9 @@ package io.quorate.client.render;
 
 import io.quorate.common.Durations;
 import io.quorate.proto.v1.SwitchoverProgress;
-import java.util.Locale;
 
 /** What a switchover or failover says while it runs, and what came of it. */
 public final class SwitchoverText {
-    private static final double MS_PER_SECOND = 1_000.0;
 
     /** An agent puts this into the detail. The target may have been promoted all the same, by a failover. */
     private static final String LEASE_EXPIRED = " expired during the switchover";
@@ -22,13 +20,7 @@ public final class SwitchoverText {
 
     /** One line without a line feed: time since the start, phase, detail. */
     public static String phase(SwitchoverProgress progress) {
-        String line = String.format(
-                Locale.ROOT,
-                "%7.2f s  %-12s %s",
-                progress.getElapsedMs() / MS_PER_SECOND,
-                progress.getPhase(),
-                progress.getDetail());
-        return line.stripTrailing();
+        return ProgressLine.of(progress.getElapsedMs(), progress.getPhase(), progress.getDetail());
     }
 
     /** One line ended by a line feed. */

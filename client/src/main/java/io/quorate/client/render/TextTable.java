@@ -6,32 +6,32 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /** Columns as wide as their widest cell, two spaces apart; numbers to the right. */
-final class TextTable {
+public final class TextTable {
     private static final String GAP = "  ";
 
     private final List<String> headings;
     private final Set<String> rightAligned;
     private final List<List<Cell>> rows = new ArrayList<>();
 
-    TextTable(List<String> headings, Set<String> rightAligned) {
+    public TextTable(List<String> headings, Set<String> rightAligned) {
         this.headings = List.copyOf(headings);
         this.rightAligned = Set.copyOf(rightAligned);
     }
 
     /** @param emphasis put around the text after it was padded: escape sequences have no width */
-    record Cell(String text, UnaryOperator<String> emphasis) {
-        Cell(String text) {
+    public record Cell(String text, UnaryOperator<String> emphasis) {
+        public Cell(String text) {
             this(text, plain -> plain);
         }
     }
 
     /** @param cells as many as there are headings */
-    void add(List<Cell> cells) {
+    public void add(List<Cell> cells) {
         rows.add(List.copyOf(cells));
     }
 
     /** Lines, each ended by a line feed, without spaces at their ends. */
-    String render() {
+    public String render() {
         StringBuilder text = new StringBuilder();
         appendRow(text, headings.stream().map(Cell::new).toList());
         rows.forEach(row -> appendRow(text, row));

@@ -8,18 +8,18 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The messages' enums in the words of tables and JSON; null is "not known". */
-final class Words {
+public final class Words {
     private Words() {}
 
     /** What is not confirmed by a majority is partial, whatever else it says. */
-    static String source(StatusSource source) {
+    public static String source(StatusSource source) {
         return switch (source) {
             case STATUS_SOURCE_QUORUM -> "quorum";
             case STATUS_SOURCE_PARTIAL, STATUS_SOURCE_UNSPECIFIED, UNRECOGNIZED -> "partial";
         };
     }
 
-    static @Nullable String durability(Durability durability) {
+    public static @Nullable String durability(Durability durability) {
         return switch (durability) {
             case DURABILITY_ASYNC -> "async";
             case DURABILITY_QUORUM -> "quorum";
@@ -29,7 +29,7 @@ final class Words {
     }
 
     /** Automatic actions are off from the pause until the renewal that ends the resume; empty when not known. */
-    static Optional<Boolean> isPaused(PauseState pause) {
+    public static Optional<Boolean> isPaused(PauseState pause) {
         return switch (pause.getKind()) {
             case KIND_PAUSED, KIND_RESUMING -> Optional.of(true);
             case KIND_RUNNING -> Optional.of(false);
@@ -37,7 +37,7 @@ final class Words {
         };
     }
 
-    static @Nullable String pauseState(PauseState pause) {
+    public static @Nullable String pauseState(PauseState pause) {
         return switch (pause.getKind()) {
             case KIND_PAUSED -> "paused";
             case KIND_RESUMING -> "resuming";
@@ -46,7 +46,7 @@ final class Words {
         };
     }
 
-    static @Nullable String switchoverKind(SwitchoverKind kind) {
+    public static @Nullable String switchoverKind(SwitchoverKind kind) {
         return switch (kind) {
             case SWITCHOVER_KIND_SWITCHOVER -> "switchover";
             case SWITCHOVER_KIND_FAILOVER -> "failover";
@@ -54,7 +54,7 @@ final class Words {
         };
     }
 
-    static @Nullable String orNull(String text) {
+    public static @Nullable String orNull(String text) {
         return text.isEmpty() ? null : text;
     }
 }

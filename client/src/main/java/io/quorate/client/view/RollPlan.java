@@ -1,7 +1,6 @@
 package io.quorate.client.view;
 
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.MemberKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +28,7 @@ public record RollPlan(
     /** @param wantsInPlace else so only where there is nobody who could take over, and where the primary is to get less than it has */
     public static RollPlan of(
             ClusterStatus status, Predicate<String> isChosen, boolean wantsInPlace, PendingSettings pending) {
-        List<String> all = dataNodes(status);
+        List<String> all = DataNodes.names(status);
         Predicate<String> isPrimary = status.getPrimary()::equals;
         List<String> standbys =
                 all.stream().filter(isChosen.and(isPrimary.negate())).toList();
@@ -45,17 +44,9 @@ public record RollPlan(
         return new RollPlan(before, primary, true, after, lowered);
     }
 
-    /** The members that have a PostgreSQL. */
-    public static List<String> dataNodes(ClusterStatus status) {
-        return status.getMembersList().stream()
-                .filter(member -> member.getMember().getKind() == MemberKind.MEMBER_KIND_DATA)
-                .map(member -> member.getMember().getName())
-                .toList();
-    }
-
     /** Those of them whose PostgreSQL is not an operator's for now. */
     public static List<String> lookedAfter(ClusterStatus status) {
-        List<String> nodes = new ArrayList<>(dataNodes(status));
+        List<String> nodes = new ArrayList<>(DataNodes.names(status));
         status.getMembersList().stream()
                 .filter(member -> member.getMember().getMaintenanceAsked())
                 .forEach(member -> nodes.remove(member.getMember().getName()));

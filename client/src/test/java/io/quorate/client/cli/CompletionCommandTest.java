@@ -57,6 +57,12 @@ class CompletionCommandTest {
     }
 
     @Test
+    void former_names_are_not_completed() throws Exception {
+        assertThat(complete("clusterctl ")).contains("detach").doesNotContain("release");
+        assertThat(complete("clusterctl backup setup --")).contains("--verify").doesNotContain("--proof");
+    }
+
+    @Test
     void options_are_those_of_the_command_and_of_all() throws Exception {
         assertThat(complete("clusterctl switchover --")).contains("--to", "--dry-run", "--yes", "--endpoints");
         assertThat(complete("clusterctl status --wa")).containsExactly("--watch");

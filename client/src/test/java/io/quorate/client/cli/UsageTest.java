@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UsageTest {
     static Stream<Arguments> mistakes() {
         return Stream.of(
-                mistake("", "no command given, expected one of status, switchover, failover"),
+                mistake("", "no command given, expected one of status, check, wait"),
                 mistake("stauts", "stauts"),
                 mistake("status", "no endpoints: give --endpoints or set CLUSTERCTL_ENDPOINTS, expected host:port"),
                 mistake("status --endpoints localhost", "--endpoints: endpoint 'localhost': expected host:port"),

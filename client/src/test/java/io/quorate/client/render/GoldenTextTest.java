@@ -166,7 +166,7 @@ class GoldenTextTest {
         RestartText primary = new RestartText(RollPlan.of(status, "n1"::equals, true, PendingSettings.NONE));
         Optional<String> obstacle = Optional.of("it was stopped, and has not come back");
         String text = all.question("demo") + "\n" + all.possible() + primary.possible()
-                + RestartText.progress(1_230, "restarted", "n2 streams again") + "\n"
+                + ProgressLine.of(1_230, "restarted", "n2 streams again") + "\n"
                 + all.result(3, 4_210) + all.result(1, 12_100)
                 + primary.result(0, 900)
                 + new RestartText(RollPlan.of(status, node -> false, false, PendingSettings.NONE)).result(0, 0);

@@ -89,7 +89,7 @@ public final class QuorumRecovery {
                         false,
                         release.requestedBy() + " has released this cluster with the data of " + release.holder()
                                 + ", which may be writable: go on with them, or with another node's if they are lost for"
-                                + " good; 'quorate-agent release-data' there takes off a fence that still stands"));
+                                + " good; 'quorate-agent detach-data' there takes off a fence that still stands"));
     }
 
     /** What must hold of it; sentences that name what does not. */

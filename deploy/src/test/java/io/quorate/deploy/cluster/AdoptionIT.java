@@ -96,7 +96,7 @@ class AdoptionIT {
             cluster.succeed("down");
             ProgramRun purge = cluster.run("down", "--purge");
             assertThat(purge.exitCode()).as(purge.output()).isEqualTo(1);
-            assertThat(purge.stderr()).contains(database.data().toString(), "release-data");
+            assertThat(purge.stderr()).contains(database.data().toString(), "detach-data");
             ProgramRun release = cluster.releaseData();
             assertThat(release.exitCode()).as(release.output()).isZero();
             return after;

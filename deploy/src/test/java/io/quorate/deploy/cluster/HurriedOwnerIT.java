@@ -72,8 +72,8 @@ class HurriedOwnerIT {
         cluster.awaitThat(
                 "a release is possible",
                 SOON,
-                () -> cluster.run("clusterctl", "release", "--dry-run").exitCode() == 0);
-        ProgramRun run = cluster.run("clusterctl", "release", "--yes");
+                () -> cluster.run("clusterctl", "detach", "--dry-run").exitCode() == 0);
+        ProgramRun run = cluster.run("clusterctl", "detach", "--yes");
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
 }

@@ -27,7 +27,7 @@ class InvitationIT {
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2", "n3", "n4"))) {
             ProgramRun founded = hosts.type(
                     "n1",
-                    "quorate-agent found demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2") + " n3="
+                    "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2") + " n3="
                             + hosts.address("n3"));
             assertThat(founded.exitCode()).as(founded.output()).isZero();
             hosts.startService("n1");
@@ -64,20 +64,20 @@ class InvitationIT {
     @Tag("slow")
     void a_cluster_is_founded_anew_on_data_that_were_changed_without_it() throws IOException {
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2"))) {
-            String found = "quorate-agent found demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2");
+            String found = "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2");
             founds(hosts, found);
             for (String host : List.of("n2", "n1")) {
                 succeeds(hosts, host, "quorate-agent stop");
             }
 
-            succeeds(hosts, "n1", "quorate-agent release-data");
+            succeeds(hosts, "n1", "quorate-agent detach-data");
             succeeds(
                     hosts,
                     "n1",
                     "echo 'CREATE TABLE repaired ()' | "
                             + LocalCluster.postgresPrograms().resolve("postgres")
                             + " --single -D $QUORATE_POSTGRES_DATA postgres");
-            ProgramRun undo = hosts.type("n1", "quorate-agent release-data --undo");
+            ProgramRun undo = hosts.type("n1", "quorate-agent detach-data --undo");
             assertThat(undo.exitCode()).isEqualTo(4);
             assertThat(undo.stderr()).contains("was started since it was given back");
 

@@ -253,7 +253,7 @@ final class LocalCluster implements AutoCloseable {
 
     /** With the programs of the distribution, as whoever owns the adopted directory would do it after {@code down}. */
     ProgramRun releaseData() {
-        return runAgent(ServerAccount.command(agentCommand(ADOPTER, "release-data")));
+        return runAgent(ServerAccount.command(agentCommand(ADOPTER, "detach-data")));
     }
 
     /** Stops the whole node by the command of its agent, as the user that runs the tests: root, where that is root. */

@@ -55,7 +55,7 @@ class ReleaseIT {
 
     /** Nothing is left of the nodes that were there. */
     private static void release(LocalCluster cluster, String primary, String standby) {
-        ProgramRun run = cluster.run("clusterctl", "release", "--yes");
+        ProgramRun run = cluster.run("clusterctl", "detach", "--yes");
 
         assertThat(run.exitCode()).as(run.output()).isZero();
         assertThat(run.stdout())
@@ -87,18 +87,18 @@ class ReleaseIT {
         cluster.awaitThat(
                 "every agent is known to be new enough",
                 LATEST_FORMAT,
-                () -> cluster.run("clusterctl", "release", "--dry-run").exitCode() == 0);
+                () -> cluster.run("clusterctl", "detach", "--dry-run").exitCode() == 0);
         NodeProcesses processes = cluster.processes(primary);
         long postmaster = processes.postmaster();
         long checkpointer = processes.checkpointer();
         assertThat(NodeProcesses.signal("STOP", checkpointer)).isTrue();
         try {
-            ProgramRun begun = cluster.run("clusterctl", "--timeout", "3", "release", "--yes");
+            ProgramRun begun = cluster.run("clusterctl", "--timeout", "3", "detach", "--yes");
             assertThat(begun.exitCode()).as(begun.output()).isEqualTo(4);
             assertThat(begun.stdout()).startsWith("not released yet");
             assertThat(cluster.run("clusterctl", "switchover", "--yes").stderr())
                     .contains("releases the cluster");
-            ProgramRun cancelled = cluster.run("clusterctl", "release", "--cancel");
+            ProgramRun cancelled = cluster.run("clusterctl", "detach", "--cancel");
             assertThat(cancelled.exitCode()).as(cancelled.output()).isZero();
         } finally {
             assertThat(NodeProcesses.signal("CONT", checkpointer)).isTrue();

@@ -83,7 +83,7 @@ class ReleasedInterfaceTest {
     }
 
     /** Returns the commands of both programs by the words that invoke them. Aliases and hidden commands are included. */
-    private static Map<String, CommandSpec> commands() {
+    static Map<String, CommandSpec> commands() {
         PrintWriter discarded = new PrintWriter(Writer.nullWriter());
         AgentCli agent = new AgentCli(
                 unused(AgentLauncher.class), unused(DataDirectoryWork.class), Map.of(), discarded, discarded);

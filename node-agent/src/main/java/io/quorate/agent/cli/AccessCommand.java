@@ -32,7 +32,8 @@ import picocli.CommandLine.Spec;
         description =
                 "Makes a file for clusterctl --access. Whoever has it may do what its role allows, from any machine that reaches"
                         + " the agents, until it ends. To be run on a node, as the agent's user.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = {"  quorate-agent access alice", "  quorate-agent access monitoring --viewer --days 90"})
 final class AccessCommand implements Callable<Integer> {
     private static final int LONGEST_DAYS = 3650;
 

@@ -19,7 +19,8 @@ import picocli.CommandLine.Spec;
         name = AdoptCheckCommand.NAME,
         description = "Tells what an adoption of postgres.data would change, or why it is impossible. Changes nothing."
                 + " The server there may run meanwhile. To be run as its user, or root.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = "  quorate-agent adopt-check")
 final class AdoptCheckCommand implements Callable<Integer> {
     static final String NAME = "adopt-check";
 

@@ -3,6 +3,7 @@ package io.quorate.agent.cli;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.StartChecks;
+import io.quorate.common.CommandGroup;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +27,13 @@ public final class AgentCli {
     private static final Set<String> OWN_OPTIONS = Set.of("-h", "--help", "-V", "--version");
 
     private static final int LONGEST_INPUT = 4096;
+
+    private static final List<CommandGroup> GROUPS = List.of(
+            CommandGroup.of("Running a node", "run", "stop", "check"),
+            CommandGroup.of("Creating and joining a cluster", "init", "join", "secrets", "access"),
+            CommandGroup.of("Migrating to and from Quorate", "import", "adopt-check", "detach-data", "detach-copy"),
+            CommandGroup.of("Disaster recovery", "restore", "recover-quorum"),
+            CommandGroup.of("Other commands", "version"));
 
     private final CommandLine commands;
 
@@ -82,6 +90,11 @@ public final class AgentCli {
                 .addSubcommand(new RestoreCommand(surroundings))
                 .addSubcommand(new RecoverQuorumCommand(surroundings))
                 .addSubcommand(new VersionCommand());
+        HelpLayout.addHiddenAlias(commands, "found", new FoundCommand(surroundings));
+        HelpLayout.addHiddenAlias(commands, "release-data", new ReleaseDataCommand(surroundings));
+        HelpLayout.addHiddenAlias(commands, "release-copy", new ReleaseCopyCommand(surroundings));
+        HelpLayout.groupCommands(commands, GROUPS);
+        HelpLayout.showExamples(commands);
         commands.setOut(out)
                 .setErr(err)
                 .setParameterExceptionHandler(AgentCli::wrongUsage)
@@ -147,7 +160,12 @@ public final class AgentCli {
                     "The process beside each PostgreSQL that keeps exactly one node writable. Without a command: run.",
             versionProvider = Version.class,
             mixinStandardHelpOptions = true,
-            synopsisSubcommandLabel = "[COMMAND]")
+            synopsisSubcommandLabel = "[COMMAND]",
+            footer = {
+                "  quorate-agent init demo n1=db1 n2=db2 n3=db3",
+                "  quorate-agent check --machine",
+                "  quorate-agent join --help"
+            })
     static final class Top implements Runnable {
         @CommandLine.Spec
         private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();

@@ -18,7 +18,8 @@ import picocli.CommandLine.Spec;
         name = "check",
         description =
                 "Checks the configuration and prints every setting in force with its origin. Passwords are no settings.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = {"  quorate-agent check", "  quorate-agent check --machine"})
 final class CheckCommand implements Callable<Integer> {
     private final Surroundings surroundings;
 

@@ -34,13 +34,17 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent found}: the first node of a new cluster, and a line for each of the others. */
+/** {@code quorate-agent init}: the first node of a new cluster, and a line for each of the others. */
 @Command(
-        name = "found",
+        name = "init",
         description =
                 "Makes this machine the first node of a new cluster, and prints a line to run on each of the others. The cluster"
                         + " begins when the agents of all of them run. Files that are there are kept. Given once more, it prints new lines.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = {
+            "  quorate-agent init demo n1=db1 n2=db2 n3=db3",
+            "  quorate-agent init demo n1=db1 n2=db2 n3=db3 --witness n3"
+        })
 final class FoundCommand implements Callable<Integer> {
     private final Surroundings surroundings;
 

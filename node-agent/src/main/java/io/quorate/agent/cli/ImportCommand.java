@@ -39,7 +39,8 @@ import picocli.CommandLine.Spec;
         description =
                 "Reads the configuration of Patroni or repmgr, and prints what does the same here: this node's file, the commands"
                         + " that give the cluster its settings, and what takes the place of the rest. Changes nothing.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = "  quorate-agent import /etc/patroni/config.yml n1=db1 n2=db2 n3=db3")
 final class ImportCommand implements Callable<Integer> {
     private final Surroundings surroundings;
 
@@ -53,7 +54,7 @@ final class ImportCommand implements Callable<Integer> {
             index = "1..*",
             arity = "0..*",
             paramLabel = "NODE=HOST",
-            description = "The other nodes, and where this one reaches them, as for 'found'.")
+            description = "The other nodes, and where this one reaches them, as for 'init'.")
     private List<String> nodes = new ArrayList<>();
 
     @Option(

@@ -46,7 +46,7 @@ final class ImportText {
         int port = node.postgres().port();
         section(
                 "On the primary's host, when PostgreSQL and what has looked after it until now are stopped on all hosts:");
-        out.println("quorate-agent found " + node.cluster() + " " + named
+        out.println("quorate-agent init " + node.cluster() + " " + named
                 + (witnesses.isEmpty() ? "" : " --witness " + witnesses)
                 + (port == USUAL_PORT ? "" : " --postgres-port " + port)
                 + file.map(path -> " --config " + SettingsCommands.word(path.toString()))

@@ -33,10 +33,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "join",
         description =
-                "Makes this machine a node of a cluster that has invited it, by the line that 'quorate-agent found', 'clusterctl member add'"
+                "Makes this machine a node of a cluster that has invited it, by the line that 'quorate-agent init', 'clusterctl member add'"
                         + " or 'member invite' has printed. Start its agent afterwards: it clones the primary's data and becomes a voter by"
                         + " itself. With --endpoints it needs no invitation: this node's file and secrets are there already.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = {"  quorate-agent join db1:7401 n2.20810...", "  quorate-agent join --endpoints db1:7401,db2:7401"})
 final class JoinCommand implements Callable<Integer> {
     private final Surroundings surroundings;
 

@@ -33,7 +33,11 @@ import picocli.CommandLine.Spec;
                 "Goes on without voters that are lost for good, when they are a majority. Run it on the survivor whose log goes"
                         + " furthest with --lost, on every other survivor with --order and the file that it names; then start their"
                         + " agents. Without --confirm it only says what it would do. The agent has to be stopped.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = {
+            "  quorate-agent recover-quorum --lost n2,n3",
+            "  quorate-agent recover-quorum --lost n2,n3 --confirm demo"
+        })
 final class RecoverQuorumCommand implements Callable<Integer> {
     private final Surroundings surroundings;
 

@@ -17,15 +17,16 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent release-copy}: makes a copy of the cluster's data ready to be recovered or started. */
+/** {@code quorate-agent detach-copy}: makes a copy of the cluster's data ready to be recovered or started. */
 @Command(
         name = ReleaseCopyCommand.NAME,
         description =
                 "Takes the fence off a copy of the cluster's data, such as pg_basebackup makes. PostgreSQL recovers or starts"
                         + " it then as any other. Works on any host, also beside an agent. To be run as the owner of the copy, or root.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = "  quorate-agent detach-copy /srv/copy")
 final class ReleaseCopyCommand implements Callable<Integer> {
-    static final String NAME = "release-copy";
+    static final String NAME = "detach-copy";
 
     private final Surroundings surroundings;
 

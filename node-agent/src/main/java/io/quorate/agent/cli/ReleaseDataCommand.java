@@ -16,15 +16,16 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent release-data}: gives a data directory back to its owner. */
+/** {@code quorate-agent detach-data}: gives a data directory back to its owner. */
 @Command(
         name = ReleaseDataCommand.NAME,
         description =
                 "Takes the fence off postgres.data, so that PostgreSQL starts as it would without Quorate. Agents leave it"
                         + " alone from then on. The agent and PostgreSQL have to be stopped. To be run as the agent's user, or root.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = {"  quorate-agent detach-data", "  quorate-agent detach-data --undo"})
 final class ReleaseDataCommand implements Callable<Integer> {
-    static final String NAME = "release-data";
+    static final String NAME = "detach-data";
 
     private final Surroundings surroundings;
 

@@ -30,7 +30,8 @@ import picocli.CommandLine.Spec;
                 "Restores a backup into this node's data directory before its first start, so that a new cluster begins with it. Found"
                         + " the cluster with --adopt first. To be run as the agent's user, or root. In a running cluster 'clusterctl"
                         + " restore' does this.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = "  quorate-agent restore --stanza shop --repository /mnt/backups")
 final class RestoreCommand implements Callable<Integer> {
     static final String NAME = "restore";
 

@@ -19,7 +19,11 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code quorate-agent run}: the agent itself. */
-@Command(name = RunCommand.NAME, description = "Runs the agent until it is stopped.", mixinStandardHelpOptions = true)
+@Command(
+        name = RunCommand.NAME,
+        description = "Runs the agent until it is stopped.",
+        mixinStandardHelpOptions = true,
+        footer = "  quorate-agent run --config /etc/quorate/quorate-agent.yaml")
 final class RunCommand implements Callable<Integer> {
     static final String NAME = "run";
 

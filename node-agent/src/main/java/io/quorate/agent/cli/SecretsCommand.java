@@ -19,7 +19,8 @@ import picocli.CommandLine.Spec;
         description =
                 "Makes the passwords of a new cluster and the authority for its certificates, once; copy them to the"
                         + " secrets_directory of every node. Existing files are kept.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = "  quorate-agent secrets --directory /etc/quorate/secrets")
 final class SecretsCommand implements Callable<Integer> {
 
     @Option(names = "--directory", paramLabel = "DIR", required = true, description = "Where; made with mode 0700.")

@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
                 "Stops this node for good: a primary hands over to another node, if one can take over; then PostgreSQL ends in"
                         + " order, the guards, and the agent. Returns when all of them have ended. To be run as the agent's user,"
                         + " or root. A signal to the agent ends the agent alone, for a restart.",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        footer = "  quorate-agent stop")
 final class StopCommand implements Callable<Integer> {
     static final String NAME = "stop";
     private static final int SHORTEST = 1;

@@ -90,7 +90,7 @@ public final class ConfigFile {
             return draft.isPresent() ? draft.get() : YamlText.read(file);
         } catch (NoSuchFileException e) {
             throw new ConfigException(List.of(file + ": does not exist: name the agent's YAML file with --config,"
-                    + " or have 'quorate-agent found' or 'join' make it"));
+                    + " or have 'quorate-agent init' or 'join' make it"));
         } catch (IOException e) {
             throw new ConfigException(List.of(file + ": cannot be read: " + e));
         }

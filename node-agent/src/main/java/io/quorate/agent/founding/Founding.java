@@ -48,7 +48,7 @@ final class Founding {
         if (!facts.isBootstrap()) {
             return new FoundingDecision.Refuse(
                     "this node has never been initialised, and its Raft directory is empty. A new"
-                            + " cluster begins with 'quorate-agent found', or with the very first start of every node by --bootstrap; a"
+                            + " cluster begins with 'quorate-agent init', or with the very first start of every node by --bootstrap; a"
                             + " node that lost its disks, or joins later, is taken in as a new member instead (clusterctl member add, then quorate-agent join): "
                             + NEVER_A_SECOND);
         }

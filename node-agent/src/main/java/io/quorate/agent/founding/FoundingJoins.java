@@ -62,7 +62,7 @@ final class FoundingJoins extends ClusterServiceGrpc.ClusterServiceImplBase {
         NodeId node = shown.node();
         if (!shown.life().equals(MemberLife.FOUNDER)) {
             throw refused("the invitation for " + node + " was made when cluster " + config.cluster()
-                    + " stood, and it is being founded now: the same 'quorate-agent found' prints a new one");
+                    + " stood, and it is being founded now: the same 'quorate-agent init' prints a new one");
         }
         Member member = config.members().stream()
                 .filter(each -> each.id().equals(node))

@@ -137,7 +137,7 @@ final class FoundingRounds {
                         : "within " + timing.deadline().orElseThrow().toSeconds() + " s")
                 + " these are missing: " + await.voters()
                 + await.rivals().stream().map(rivals -> "; " + rivals).collect(Collectors.joining())
-                + ". Start every node with --bootstrap, or give 'quorate-agent found' once more and invite them again; a"
+                + ". Start every node with --bootstrap, or give 'quorate-agent init' once more and invite them again; a"
                 + " node that is not there yet must not be in peers");
     }
 }

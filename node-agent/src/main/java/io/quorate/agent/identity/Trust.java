@@ -71,7 +71,7 @@ public final class Trust {
                     "the invitation for " + node + " ended with "
                             + LocalDate.ofEpochDay(invitation.lastDay()) + " (by the clock of " + here + ", "
                             + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC): 'clusterctl member invite " + node
-                            + "' prints a new one, or 'quorate-agent found', given once more, if the cluster has not been founded");
+                            + "' prints a new one, or 'quorate-agent init', given once more, if the cluster has not been founded");
         }
         if (InvitationSeal.isFromTheFuture(invitation, now)) {
             throw new InvitationException("the invitation for " + node + " is good until "

@@ -306,7 +306,7 @@ final class StopOperation {
         ProposalOutcome outcome = new FinalRelease(parts, proposals, epoch)
                 .send(Optional.of(end).filter(this::isHeldElsewhere), Optional.empty(), "the node was stopped");
         String otherwise = state().release().isPresent()
-                ? "the cluster is being released: that goes on when this agent is started again, unless 'clusterctl release --cancel' ends it"
+                ? "the cluster is being released: that goes on when this agent is started again, unless 'clusterctl detach --cancel' ends it"
                 : "whether the lease was given back is not known; it runs out by itself";
         request.tell(outcome.isApplied() ? "the lease was given back" : otherwise);
     }

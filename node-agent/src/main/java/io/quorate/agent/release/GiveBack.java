@@ -78,7 +78,7 @@ public final class GiveBack {
         }
         if (stop instanceof ActionResult.Failed<WalPosition> failed && !hadToEnd) {
             return ActionResult.failed("PostgreSQL on " + release.holder()
-                    + " died before it was stopped: 'clusterctl release --cancel' has the cluster recover, then release it again ("
+                    + " died before it was stopped: 'clusterctl detach --cancel' has the cluster recover, then release it again ("
                     + failed.reason() + ")");
         }
         Optional<WalPosition> end =

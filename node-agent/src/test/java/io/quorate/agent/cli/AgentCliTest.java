@@ -103,7 +103,7 @@ class AgentCliTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"run --confg x", "runn", "check --config", "secrets", "release-data --data a --config b"})
+    @ValueSource(strings = {"run --confg x", "runn", "check --config", "secrets", "detach-data --data a --config b"})
     void a_wrong_command_line_is_answered_with_a_hint(String line) {
         assertThat(run(line.split(" "))).isEqualTo(AgentExit.USAGE.code());
         assertThat(err.toString())
@@ -216,14 +216,14 @@ class AgentCliTest {
     void release_data_takes_the_directory_that_the_file_names() throws IOException {
         Path data = Files.createDirectory(root.resolve("data"));
         Files.writeString(file, Files.readString(file).replace("/srv/quorate/data", data.toString()));
-        assertThat(run("release-data", "--config", file.toString())).isZero();
-        assertThat(run("release-data", "--undo", "--config", file.toString())).isZero();
+        assertThat(run("detach-data", "--config", file.toString())).isZero();
+        assertThat(run("detach-data", "--undo", "--config", file.toString())).isZero();
         assertThat(out.toString()).isEqualToNormalizingNewlines("released " + data + "\ntaken " + data + "\n");
     }
 
     @Test
     void release_copy_takes_the_directory_that_is_named_and_knows_the_nodes_own() {
-        assertThat(run("release-copy", "--config", file.toString(), root.toString()))
+        assertThat(run("detach-copy", "--config", file.toString(), root.toString()))
                 .isZero();
         assertThat(out.toString())
                 .isEqualToNormalizingNewlines("released " + root.toAbsolutePath() + ", not /srv/quorate/data\n");

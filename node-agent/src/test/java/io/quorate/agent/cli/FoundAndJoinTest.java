@@ -101,7 +101,7 @@ class FoundAndJoinTest {
     private Run found() {
         return run(
                 "db1",
-                "found",
+                "init",
                 "demo",
                 "n1=127.0.0.1",
                 "n2=127.0.0.2",
@@ -176,7 +176,7 @@ class FoundAndJoinTest {
 
     @Test
     void a_cluster_is_founded_on_data_that_are_there_by_one_option() throws Exception {
-        assertThat(run("db1", "found", "demo", "n1=127.0.0.1", "--data=/srv/main", "--adopt")
+        assertThat(run("db1", "init", "demo", "n1=127.0.0.1", "--data=/srv/main", "--adopt")
                         .exit())
                 .isZero();
 
@@ -189,7 +189,7 @@ class FoundAndJoinTest {
     @Test
     void a_node_listens_everywhere_that_knows_its_own_name_as_a_loopback_address() throws IOException {
         // One that is none to the eye, as the name of a Debian host by its /etc/hosts.
-        Run founded = run("db1", "found", "demo", "n1=127.1", "n2=127.0.0.2", "--api-port=7401");
+        Run founded = run("db1", "init", "demo", "n1=127.1", "n2=127.0.0.2", "--api-port=7401");
 
         assertThat(founded.exit()).as(founded.all()).isZero();
         assertThat(founded.err()).contains("warning: peers: 2 voters");
@@ -215,8 +215,8 @@ class FoundAndJoinTest {
         found();
         byte[] before = Files.readAllBytes(file("db1"));
 
-        Run other = run("db1", "found", "test", "n1=127.0.0.1");
-        Run more = run("db1", "found", "demo", "n1=127.0.0.1", "--api-port=" + api, "--raft-port=" + raft);
+        Run other = run("db1", "init", "test", "n1=127.0.0.1");
+        Run more = run("db1", "init", "demo", "n1=127.0.0.1", "--api-port=" + api, "--raft-port=" + raft);
 
         assertThat(other.exit()).isEqualTo(AgentExit.PRECONDITION.code());
         assertThat(other.err()).contains(file("db1") + " is there already, for node n1 of cluster demo");

@@ -48,14 +48,14 @@ class ImportCommandTest {
                         "\ncluster: batman\nnode: pg1\n",
                         "- {name: pg1, raft: \"10.0.0.1:7400\", api: \"10.0.0.1:7401\", postgres: \"10.0.0.1:5433\"}",
                         "- {name: pg3, raft: \"10.0.0.3:7400\", api: \"10.0.0.3:7401\"}",
-                        "\nquorate-agent found batman pg1=10.0.0.1 pg2=10.0.0.2 pg3=10.0.0.3 --witness pg3 --postgres-port 5433\n",
+                        "\nquorate-agent init batman pg1=10.0.0.1 pg2=10.0.0.2 pg3=10.0.0.3 --witness pg3 --postgres-port 5433\n",
                         "\nclusterctl settings set \\\n  work_mem=64MB\nclusterctl member set pg1 --no-sync\n",
                         "patroni.yml:3: bootstrap.dcs: Patroni reads this once");
         assertThat(err.toString()).isEmpty();
         assertThat(root).isDirectoryNotContaining("glob:**.yaml");
     }
 
-    /** What is written is what 'found' goes on with, and what 'check' accepts as soon as there are secrets. */
+    /** What is written is what 'init' goes on with, and what 'check' accepts as soon as there are secrets. */
     @Test
     void the_founding_takes_the_file_that_was_written() throws IOException {
         assertThat(run("import", patroni.toString(), "pg2=10.0.0.2", "pg3=10.0.0.3", "--output", output.toString()))
@@ -70,7 +70,7 @@ class ImportCommandTest {
 
         String[] found = out.toString()
                 .lines()
-                .filter(line -> line.startsWith("quorate-agent found "))
+                .filter(line -> line.startsWith("quorate-agent init "))
                 .findFirst()
                 .orElseThrow()
                 .split(" ", -1);
@@ -104,7 +104,7 @@ class ImportCommandTest {
         Path shown = Files.writeString(root.resolve("shown"), "ttl: 30\npostgresql: {parameters: {work_mem: 1GB}}\n");
 
         assertThat(run("import", shown.toString())).isZero();
-        assertThat(out.toString()).contains("work_mem=1GB").doesNotContain("found");
+        assertThat(out.toString()).contains("work_mem=1GB").doesNotContain("quorate-agent init");
         assertThat(run("import", shown.toString(), "--output", output.toString()))
                 .isEqualTo(AgentExit.USAGE.code());
         assertThat(err.toString()).contains("shown is about no node");

@@ -13,7 +13,8 @@ import picocli.CommandLine.Spec;
         name = "backup",
         sortOptions = false,
         description = "Makes backups of the cluster with pgBackRest, lists and proves them.",
-        synopsisSubcommandLabel = "COMMAND")
+        synopsisSubcommandLabel = "COMMAND",
+        footer = {"  clusterctl backup setup --repository /mnt/backups", "  clusterctl backup list"})
 public final class BackupCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();

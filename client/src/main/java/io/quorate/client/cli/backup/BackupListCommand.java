@@ -6,7 +6,7 @@ import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.TimeOfDay;
 import io.quorate.client.render.BackupText;
-import io.quorate.client.view.RollPlan;
+import io.quorate.client.view.DataNodes;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.GetBackupsReply;
 import java.time.Duration;
@@ -21,7 +21,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "list",
         sortOptions = false,
-        description = "Lists the backups in the repository, the oldest first, and which one was proved last.")
+        description = "Lists the backups in the repository, the oldest first, and which one was proved last.",
+        footer = "  clusterctl backup list")
 final class BackupListCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(20);
 
@@ -43,7 +44,7 @@ final class BackupListCommand implements Callable<Integer> {
     /** Shows the primary's view, because a standby may see another repository. Each node knows only its own verifications. */
     private ExitCode list(ClusterClient client, ClusterStatus status) {
         SortedMap<String, Outcome<GetBackupsReply>> answers =
-                client.backups().list(status, new TreeSet<>(RollPlan.dataNodes(status)), invocation.atLeast(QUESTION));
+                client.backups().list(status, new TreeSet<>(DataNodes.names(status)), invocation.atLeast(QUESTION));
         List<GetBackupsReply> known = answers.values().stream()
                 .filter(Outcome.Done.class::isInstance)
                 .map(done -> ((Outcome.Done<GetBackupsReply>) done).value())

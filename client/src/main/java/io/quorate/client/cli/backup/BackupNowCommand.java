@@ -15,7 +15,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "now",
         sortOptions = false,
-        description = "Makes a backup of the primary now. It goes on when this command is ended.")
+        description = "Makes a backup of the primary now. It goes on when this command is ended.",
+        footer = {"  clusterctl backup now", "  clusterctl backup now --type full"})
 final class BackupNowCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
 

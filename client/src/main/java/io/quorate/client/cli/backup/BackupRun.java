@@ -7,7 +7,7 @@ import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.ProgressWait;
 import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.BackupText;
-import io.quorate.client.render.RestartText;
+import io.quorate.client.render.ProgressLine;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RunBackupRequest;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -51,7 +51,7 @@ final class BackupRun {
     private void tell(UpgradeProgress progress) {
         if (!progress.getFinished()) {
             lastPhase = progress.getPhase();
-            invocation.progress(RestartText.progress(since.elapsed().toMillis(), "backup", progress.getPhase()));
+            invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "backup", progress.getPhase()));
         }
     }
 }

@@ -19,7 +19,8 @@ import picocli.CommandLine.Command;
         description = {
             "Proves the newest backup: restores it beside the data of a standby, with all WAL of the archive,",
             "reads every table, and removes it again. It needs room for a copy of the data."
-        })
+        },
+        footer = "  clusterctl backup verify")
 final class BackupVerifyCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
 

@@ -7,7 +7,7 @@ import io.quorate.client.cli.invocation.ExitCode;
 import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.cli.invocation.Timeouts;
-import io.quorate.client.render.RestartText;
+import io.quorate.client.render.ProgressLine;
 import io.quorate.client.render.RestoreText;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
@@ -38,6 +38,11 @@ import picocli.CommandLine.Spec;
             "Takes the whole cluster back to an earlier state, out of a backup and the WAL archive.",
             "The backup is copied while clients go on. Then they wait until the WAL is replayed, and the other nodes are cloned anew.",
             "Whatever fails leaves the present data in use. They stay beside the restored ones; --undo returns to them."
+        },
+        footer = {
+            "  clusterctl restore --to '2026-12-23 07:33:11+00' --dry-run",
+            "  clusterctl restore --to name:before_migration",
+            "  clusterctl restore --undo"
         })
 public final class RestoreCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
@@ -221,7 +226,7 @@ public final class RestoreCommand implements Callable<Integer> {
                             RestoreCommand::time);
                     invocation.result(
                             () -> text.json("restored", elapsed),
-                            () -> RestartText.progress(elapsed, "restored", status.getPrimary() + " takes writes")
+                            () -> ProgressLine.of(elapsed, "restored", status.getPrimary() + " takes writes")
                                     + "\n" + text.result()
                                     + "The other nodes clone it anew ('clusterctl wait --for healthy' waits for them).\n"
                                     + "The data of before are kept beside the restored ones: 'clusterctl restore --undo' returns to them.\n");
@@ -236,7 +241,7 @@ public final class RestoreCommand implements Callable<Integer> {
     private void tell(UpgradeProgress progress, Timeouts since) {
         // The check comes twice: before the question, and with the restore.
         if (!progress.getFinished() && told.add(progress.getPhase())) {
-            invocation.progress(RestartText.progress(since.elapsed().toMillis(), "restore", progress.getPhase()));
+            invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "restore", progress.getPhase()));
         }
     }
 }

@@ -9,7 +9,8 @@ import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.cli.invocation.TimeOfDay;
 import io.quorate.client.cli.invocation.Timeouts;
-import io.quorate.client.render.RestartText;
+import io.quorate.client.render.ProgressLine;
+import io.quorate.client.render.RestoreUndoText;
 import io.quorate.client.render.RetainedText;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RetainedData;
@@ -78,8 +79,9 @@ final class RestoreUndo {
 
     private ExitCode confirm(ClusterClient client, ClusterStatus status, UpgradeProgress checked, boolean mustAsk) {
         RetainedData data = checked.getReturnsTo();
-        RetainedText text = new RetainedText(status.getPrimary(), data, TimeOfDay.clock(true));
-        String consequences = text.consequences() + warnings(checked);
+        RestoreUndoText text = new RestoreUndoText(status.getPrimary(), data, TimeOfDay.clock(true));
+        String consequences =
+                new RetainedText(status.getPrimary(), data, TimeOfDay.clock(true)).consequences() + warnings(checked);
         if (steps.isDryRun()) {
             invocation.result(
                     () -> text.undoJson(true, checked.getWarningsList(), 0),
@@ -126,7 +128,7 @@ final class RestoreUndo {
 
     private void print(UpgradeProgress progress, Timeouts since) {
         if (!progress.getFinished()) {
-            invocation.progress(RestartText.progress(since.elapsed().toMillis(), "undo", progress.getPhase()));
+            invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "undo", progress.getPhase()));
         }
     }
 }

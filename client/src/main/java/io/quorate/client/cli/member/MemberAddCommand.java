@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Lets a new node join. With --host it prints the line that makes a node of its machine; then start its agent there.",
             "Without --host its machine has its configuration and the secrets already, and runs 'quorate-agent join --endpoints'."
-        })
+        },
+        footer = {"  clusterctl member add n4 --host db4", "  clusterctl member add w1 --host db5 --witness"})
 final class MemberAddCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

@@ -13,7 +13,8 @@ import picocli.CommandLine.Spec;
         name = "member",
         sortOptions = false,
         description = "Takes nodes into the cluster and out of it, and says what part each has to play.",
-        synopsisSubcommandLabel = "COMMAND")
+        synopsisSubcommandLabel = "COMMAND",
+        footer = {"  clusterctl member list", "  clusterctl member add n4 --host db4"})
 public final class MemberCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();

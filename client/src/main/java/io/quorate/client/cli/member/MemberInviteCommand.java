@@ -20,7 +20,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Prints the line that makes a node of its machine, for a member that has been added or replaced and has not joined yet.",
             "Whoever has it gets the cluster's passwords and keys, until the node has joined or the next day has ended."
-        })
+        },
+        footer = "  clusterctl member invite n4")
 final class MemberInviteCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

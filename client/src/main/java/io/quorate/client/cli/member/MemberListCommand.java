@@ -12,7 +12,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "list",
         sortOptions = false,
-        description = "Shows what is recorded of each member: the part that it has to play, and its addresses.")
+        description = "Shows what is recorded of each member: the part that it has to play, and its addresses.",
+        footer = "  clusterctl member list")
 final class MemberListCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

@@ -20,7 +20,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Takes a node out of the cluster. Stop its agent and its PostgreSQL first.",
             "Its data stays where it is; to come back the node is added as a new one."
-        })
+        },
+        footer = "  clusterctl member remove n3")
 final class MemberRemoveCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

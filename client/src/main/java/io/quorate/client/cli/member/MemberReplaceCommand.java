@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Lets a node whose Raft log or disks are lost join again, under its name and at its addresses.",
             "Another machine gets a name of its own: 'clusterctl member add NEW --in-place-of NODE'."
-        })
+        },
+        footer = "  clusterctl member replace n3")
 final class MemberReplaceCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

@@ -9,7 +9,7 @@ import io.quorate.client.cli.invocation.NodeNameConverter;
 import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.Timeouts;
 import io.quorate.client.render.MemberText;
-import io.quorate.client.render.RestartText;
+import io.quorate.client.render.ProgressLine;
 import io.quorate.proto.v1.ChangeMemberRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Member;
@@ -38,7 +38,8 @@ import picocli.CommandLine.TypeConversionException;
             "Changes what part a node has to play. What is not named stays as it is.",
             "In maintenance its PostgreSQL is yours: stop it, start it, repair it. Nobody chooses the node or waits for it, and it stays read-only.",
             "The command returns when nothing rests on the node any more."
-        })
+        },
+        footer = {"  clusterctl member set n2 --priority 80", "  clusterctl member set n3 --maintenance on"})
 final class MemberSetCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration QUESTION = Duration.ofSeconds(3);
@@ -181,7 +182,7 @@ final class MemberSetCommand implements Callable<Integer> {
                     : Optional.of("no agent answers");
             if (missing.isPresent() && !missing.equals(told)) {
                 told = missing;
-                invocation.progress(RestartText.progress(patience.elapsed().toMillis(), "maintenance", missing.get()));
+                invocation.progress(ProgressLine.of(patience.elapsed().toMillis(), "maintenance", missing.get()));
             }
         } while (missing.isPresent() && patience.rest());
         return missing;

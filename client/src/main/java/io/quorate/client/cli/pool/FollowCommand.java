@@ -29,7 +29,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Keeps a PgBouncer pointed at the primary, and has its clients wait during a switchover.",
             "Runs until it is ended, on PgBouncer's host and as its user, with the access of an operator."
-        })
+        },
+        footer = "  clusterctl follow --pgbouncer")
 public final class FollowCommand implements Callable<Integer> {
     /** Agents take no more. */
     private static final Duration LONGEST_DRAIN = Duration.ofSeconds(10);

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Makes a node the primary without the old one's consent.",
             "Writes that the node has not received are lost. While the primary works, use 'switchover'."
-        })
+        },
+        footer = {"  clusterctl failover --to n2 --dry-run", "  clusterctl failover --to n2"})
 public final class FailoverCommand implements Callable<Integer> {
     private final Invocation invocation;
 

@@ -17,7 +17,8 @@ import picocli.CommandLine.Command;
         description = {
             "Turns automatic actions off, for work on agents or hosts.",
             "No node is promoted while it lasts, also when the primary is lost."
-        })
+        },
+        footer = "  clusterctl pause")
 public final class PauseCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

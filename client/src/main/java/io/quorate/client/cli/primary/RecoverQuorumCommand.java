@@ -30,6 +30,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Goes on without voters that are lost for good, when they are a majority.",
             "The agents of all others have to run. Without --confirm it only says what it would do."
+        },
+        footer = {"  clusterctl recover-quorum --lost n2,n3", "  clusterctl recover-quorum --lost n2,n3 --confirm demo"
         })
 public final class RecoverQuorumCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

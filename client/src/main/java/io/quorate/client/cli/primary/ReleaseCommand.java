@@ -28,12 +28,13 @@ import picocli.CommandLine.Spec;
 
 /** Gives the cluster back to its owner. */
 @Command(
-        name = "release",
+        name = "detach",
         sortOptions = false,
         description = {
             "Ends the cluster: the primary's data become those of an ordinary PostgreSQL.",
             "All other nodes stay read-only. Clients cannot write until you have started that server."
-        })
+        },
+        footer = {"  clusterctl detach --dry-run", "  clusterctl detach", "  clusterctl detach --cancel"})
 public final class ReleaseCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
     /** Limits the time without progress. The primary gives up on its shutdown after a minute without progress. */

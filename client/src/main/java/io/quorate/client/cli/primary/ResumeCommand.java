@@ -21,7 +21,8 @@ import picocli.CommandLine.Command;
         description = {
             "Turns automatic actions on again.",
             "They are on once the lease's holder has renewed it; until then the cluster is 'resuming' (exit code 4)."
-        })
+        },
+        footer = "  clusterctl resume")
 public final class ResumeCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Makes another node the primary, without losing a write.",
             "When a step fails before the old primary has given up its lease, it stays the primary."
-        })
+        },
+        footer = {"  clusterctl switchover", "  clusterctl switchover --to n2 --yes"})
 public final class SwitchoverCommand implements Callable<Integer> {
     private final Invocation invocation;
 

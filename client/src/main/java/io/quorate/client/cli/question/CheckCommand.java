@@ -41,7 +41,8 @@ import picocli.CommandLine.TypeConversionException;
         description = {
             "Checks the cluster and every node, for people and for monitoring systems.",
             "Each check is OK, WARNING, CRITICAL or UNKNOWN."
-        })
+        },
+        footer = {"  clusterctl check", "  clusterctl check lag --node n2 --warning lag=64MB"})
 public final class CheckCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final String FOR_PLUGIN = "--nagios";

@@ -22,7 +22,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "events",
         sortOptions = false,
-        description = "Lists what the agents decided and operators asked for, the oldest first.")
+        description = "Lists what the agents decided and operators asked for, the oldest first.",
+        footer = {"  clusterctl events --last 100", "  clusterctl events --follow"})
 public final class EventsCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final long PAUSE_MS = 1000;

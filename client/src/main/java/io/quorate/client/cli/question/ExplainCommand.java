@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
             "Tells which rule decided on which facts.",
             "Without an argument: how the present primary came to be. With the number of an event: that decision.",
             "why-not NODE: whether it would be chosen if the primary were lost now, and if not, why."
-        })
+        },
+        footer = {"  clusterctl explain", "  clusterctl explain why-not n3"})
 public final class ExplainCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final String WHY_NOT = "why-not";

@@ -13,7 +13,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "history",
         sortOptions = false,
-        description = "Lists every promotion with its epoch, timeline, reason and loss, the oldest first.")
+        description = "Lists every promotion with its epoch, timeline, reason and loss, the oldest first.",
+        footer = "  clusterctl history")
 public final class HistoryCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

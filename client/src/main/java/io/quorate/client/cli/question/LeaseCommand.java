@@ -14,7 +14,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "lease",
         sortOptions = false,
-        description = "Shows the lease's arithmetic with its inputs, node by node, and whether it holds.")
+        description = "Shows the lease's arithmetic with its inputs, node by node, and whether it holds.",
+        footer = "  clusterctl lease")
 public final class LeaseCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

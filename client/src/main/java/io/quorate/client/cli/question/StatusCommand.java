@@ -23,7 +23,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         sortOptions = false,
-        description = "Shows primary, members, lag, lease, and what is wrong with what to do about it.")
+        description = "Shows primary, members, lag, lease, and what is wrong with what to do about it.",
+        footer = {"  clusterctl status", "  clusterctl status --watch", "  clusterctl status --output json"})
 public final class StatusCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final String HOME_AND_CLEAR = "\u001b[H\u001b[2J";

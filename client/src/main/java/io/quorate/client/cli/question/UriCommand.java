@@ -20,7 +20,8 @@ import picocli.CommandLine.Option;
             "Prints a connection string over all data nodes, with which a client finds the writable one.",
             "It stays the same when the primary changes. The password is not in it: give it by PGPASSWORD, a password"
                     + " file, or the driver's property."
-        })
+        },
+        footer = {"  clusterctl uri --database shop --user app", "  clusterctl uri --jdbc --read-only"})
 public final class UriCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

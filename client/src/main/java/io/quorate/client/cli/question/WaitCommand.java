@@ -36,7 +36,8 @@ import picocli.CommandLine.TypeConversionException;
             "  running, paused   automatic actions are on, off",
             "  quorum            a majority of the voters answers",
             "What is missing is told on stderr whenever that changes. Exit code 6: not in time."
-        })
+        },
+        footer = {"  clusterctl wait --for healthy --timeout 5min", "  clusterctl wait --for primary=n2"})
 public final class WaitCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration QUESTION = Duration.ofSeconds(3);

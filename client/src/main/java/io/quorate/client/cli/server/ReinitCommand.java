@@ -9,10 +9,10 @@ import io.quorate.client.cli.invocation.NodeNameConverter;
 import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.cli.invocation.Timeouts;
+import io.quorate.client.render.ProgressLine;
 import io.quorate.client.render.ReinitText;
-import io.quorate.client.render.RestartText;
+import io.quorate.client.view.DataNodes;
 import io.quorate.client.view.Replacement;
-import io.quorate.client.view.RollPlan;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ReinitServerReply;
 import io.quorate.proto.v1.ReinitServerRequest;
@@ -34,7 +34,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Has a standby give up its data, and clone the primary anew.",
             "The old data directory stays beside the new one, until you remove it."
-        })
+        },
+        footer = "  clusterctl reinit n3")
 public final class ReinitCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
     private static final Duration ORDER = Duration.ofSeconds(90);
@@ -73,7 +74,7 @@ public final class ReinitCommand implements Callable<Integer> {
     }
 
     private Outcome<ClusterStatus> checked(ClusterStatus status) {
-        List<String> all = RollPlan.dataNodes(status);
+        List<String> all = DataNodes.names(status);
         return all.contains(node)
                 ? new Outcome.Done<>(status)
                 : new Outcome.Invalid<>(
@@ -124,7 +125,7 @@ public final class ReinitCommand implements Callable<Integer> {
             }
             if (missing.isPresent() && !missing.equals(told)) {
                 told = missing;
-                invocation.progress(RestartText.progress(patience.elapsed().toMillis(), "reinit", missing.get()));
+                invocation.progress(ProgressLine.of(patience.elapsed().toMillis(), "reinit", missing.get()));
             }
         } while (missing.isPresent() && patience.rest());
         return tell(missing, patience.elapsed().toMillis());

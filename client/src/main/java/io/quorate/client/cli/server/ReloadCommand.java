@@ -7,7 +7,7 @@ import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.NodeNameConverter;
 import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.render.ReloadText;
-import io.quorate.client.view.RollPlan;
+import io.quorate.client.view.DataNodes;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ReloadServerReply;
 import java.time.Duration;
@@ -27,7 +27,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Has PostgreSQL read its configuration again, your own files on its machine included.",
             "Tells which settings wait for a restart. Lines of pg_hba that cannot be read leave the old ones in force."
-        })
+        },
+        footer = {"  clusterctl reload", "  clusterctl reload n2"})
 public final class ReloadCommand implements Callable<Integer> {
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -62,7 +63,7 @@ public final class ReloadCommand implements Callable<Integer> {
     private record Chosen(ClusterStatus status, List<String> nodes) {}
 
     private Outcome<Chosen> chosen(ClusterStatus status) {
-        List<String> all = RollPlan.dataNodes(status);
+        List<String> all = DataNodes.names(status);
         if (node.isEmpty()) {
             return new Outcome.Done<>(new Chosen(status, all));
         }

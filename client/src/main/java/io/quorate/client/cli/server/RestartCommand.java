@@ -9,6 +9,7 @@ import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.NodeNameConverter;
 import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.render.RestartText;
+import io.quorate.client.view.DataNodes;
 import io.quorate.client.view.PendingSettings;
 import io.quorate.client.view.RollPlan;
 import io.quorate.proto.v1.ClusterStatus;
@@ -34,7 +35,8 @@ import picocli.CommandLine.Spec;
             "Restarts PostgreSQL on one node, or on one after the other: standbys first, each when the last one streams again.",
             "The primary comes last, by a switchover to a standby. A node that does not come back ends it.",
             "Where max_connections or one of its kin was lowered the primary comes first, and in place."
-        })
+        },
+        footer = {"  clusterctl restart n2", "  clusterctl restart --pending"})
 public final class RestartCommand implements Callable<Integer> {
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
 
@@ -125,7 +127,7 @@ public final class RestartCommand implements Callable<Integer> {
     }
 
     private Outcome<Predicate<String>> chosen(ClusterStatus status, PendingSettings pending) {
-        List<String> all = RollPlan.dataNodes(status);
+        List<String> all = DataNodes.names(status);
         if (isPending) {
             return waiting(RollPlan.lookedAfter(status), status.getPrimary(), pending);
         }

@@ -7,6 +7,7 @@ import io.quorate.client.cli.invocation.Invocation;
 import io.quorate.client.cli.invocation.ProgressWait;
 import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.Timeouts;
+import io.quorate.client.render.ProgressLine;
 import io.quorate.client.render.RestartText;
 import io.quorate.client.view.AwaitedState;
 import io.quorate.client.view.PendingSettings;
@@ -254,6 +255,6 @@ final class RollingRestart {
     }
 
     private void tell(String phase, String detail) {
-        invocation.progress(RestartText.progress(clock.elapsed().toMillis(), phase, detail));
+        invocation.progress(ProgressLine.of(clock.elapsed().toMillis(), phase, detail));
     }
 }

@@ -9,9 +9,9 @@ import io.quorate.client.cli.invocation.Requester;
 import io.quorate.client.cli.invocation.StepOptions;
 import io.quorate.client.cli.invocation.TimeOfDay;
 import io.quorate.client.cli.invocation.Timeouts;
-import io.quorate.client.render.RestartText;
+import io.quorate.client.render.ProgressLine;
 import io.quorate.client.render.UpgradeText;
-import io.quorate.client.view.RollPlan;
+import io.quorate.client.view.DataNodes;
 import io.quorate.client.view.UpgradeReport;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RetainedData;
@@ -37,7 +37,8 @@ import picocli.CommandLine.Spec;
             "Takes the cluster to a later major release of PostgreSQL, with pg_upgrade on the primary.",
             "Install its packages on each node first. Nobody can write meanwhile; then the standbys are cloned anew.",
             "Whatever fails leaves the old data in use. They stay beside the new ones, and --back returns to them."
-        })
+        },
+        footer = {"  clusterctl upgrade-server --to 17 --check", "  clusterctl upgrade-server --to 17"})
 public final class UpgradeServerCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
     private static final Duration CHECK = Duration.ofMinutes(30);
@@ -147,7 +148,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
                         status.getPrimary(),
                         timeout -> new Outcome.Done<>(client.checkUpgrade(
                                 status,
-                                new TreeSet<>(RollPlan.dataNodes(status)),
+                                new TreeSet<>(DataNodes.names(status)),
                                 request(true).build(),
                                 timeout)));
     }
@@ -164,7 +165,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
 
     private void tell(UpgradeProgress progress, Timeouts since) {
         if (!progress.getFinished()) {
-            invocation.progress(RestartText.progress(
+            invocation.progress(ProgressLine.of(
                     since.elapsed().toMillis(), isBack ? "back" : "upgrade-server", progress.getPhase()));
         }
     }

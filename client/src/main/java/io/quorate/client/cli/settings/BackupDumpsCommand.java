@@ -20,7 +20,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Has the primary write a file for each database with pg_dump, again and again. It needs no pgBackRest.",
             "What is not given stays as it is. The newest dump is never removed."
-        })
+        },
+        footer = "  clusterctl backup dumps --directory /mnt/dumps --days 7")
 public final class BackupDumpsCommand implements Callable<Integer> {
     private final Invocation invocation;
 

@@ -29,6 +29,10 @@ import picocli.CommandLine.Spec;
         description = {
             "Turns on backups with pgBackRest, which has to be installed on each node: the WAL archive, a schedule, and trials to restore.",
             "What is not given stays as it is. The settings are those of 'clusterctl settings', with names that begin with backup."
+        },
+        footer = {
+            "  clusterctl backup setup --repository /mnt/backups",
+            "  clusterctl backup setup --keep 4 --verify '0 4 * * 6'"
         })
 public final class BackupSetupCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(3);
@@ -82,10 +86,14 @@ public final class BackupSetupCommand implements Callable<Integer> {
     private @Nullable String incremental;
 
     @Option(
-            names = "--proof",
+            names = "--verify",
             paramLabel = "CRONTAB",
             description = "When to restore the newest one for a trial. Standard: '0 4 * * 0'.")
     private @Nullable String proof;
+
+    /** The former name of {@code --verify}. */
+    @Option(names = "--proof", paramLabel = "CRONTAB", hidden = true)
+    private @Nullable String formerVerifyOption;
 
     @Option(
             names = "--keep",
@@ -119,6 +127,10 @@ public final class BackupSetupCommand implements Callable<Integer> {
         if (isOff && createsStanza) {
             throw new ParameterException(spec.commandLine(), "--create-stanza cannot be combined with --off");
         }
+        if (proof != null && formerVerifyOption != null) {
+            throw new ParameterException(
+                    spec.commandLine(), "--proof is the former name of --verify: specify only --verify");
+        }
         try (ClusterClient client = invocation.connect()) {
             Outcome<ClusterStatus> status = invocation.statusFirst(client, QUESTION);
             return invocation.report(status, known -> setUp(client, known)).number();
@@ -126,7 +138,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
     }
 
     private ExitCode setUp(ClusterClient client, ClusterStatus status) {
-        boolean isApplied = !isOff && !options.isDryRun;
+        boolean isApplied = !isOff && !options.isDryRun();
         if (createsStanza && status.getPrimary().isEmpty()) {
             invocation.progress("clusterctl: refused: there is no primary that could create the stanza");
             return ExitCode.REFUSED;
@@ -187,7 +199,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
         wish(wishes, BackupSettings.FROM_STANDBY, fromStandby);
         wish(wishes, BackupSettings.FULL, full);
         wish(wishes, BackupSettings.INCREMENTAL, incremental);
-        wish(wishes, BackupSettings.PROOF, proof);
+        wish(wishes, BackupSettings.PROOF, proof != null ? proof : formerVerifyOption);
         wish(wishes, BackupSettings.KEEP, keep);
         return new SettingsChange(invocation, spec.commandLine(), options).run(client, kept -> {
             BackupSettings settings = BackupSettings.of(kept.last());

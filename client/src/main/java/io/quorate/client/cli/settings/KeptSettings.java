@@ -7,13 +7,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
 /** The versions of PostgreSQL's settings that the cluster still knows, by their numbers. */
-record KeptSettings(List<SettingsVersion> versions) {
+public record KeptSettings(List<SettingsVersion> versions) {
     static KeptSettings of(SettingsHistory history) {
         return new KeptSettings(history.getVersionsList());
     }
 
     /** The one that holds; number 0 when nobody has set anything. */
-    SettingsVersion last() {
+    public SettingsVersion last() {
         return versions.isEmpty() ? SettingsVersion.getDefaultInstance() : versions.get(versions.size() - 1);
     }
 

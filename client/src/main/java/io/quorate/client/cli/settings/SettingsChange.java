@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /** What every change of PostgreSQL's settings goes through: the settings as they are, the change, and the nodes that take it over. */
-final class SettingsChange {
+public final class SettingsChange {
     private static final char UNREADABLE = '\uFFFD';
     private static final Duration QUESTION = Duration.ofSeconds(3);
     private static final Duration CHANGE = Duration.ofSeconds(20);
@@ -37,14 +37,14 @@ final class SettingsChange {
     private final CommandLine command;
     private final Options options;
 
-    SettingsChange(Invocation invocation, CommandLine command, Options options) {
+    public SettingsChange(Invocation invocation, CommandLine command, Options options) {
         this.invocation = invocation;
         this.command = command;
         this.options = options;
     }
 
     /** Options that all changes have. */
-    static final class Options {
+    public static final class Options {
         @Option(
                 names = "--if-version",
                 paramLabel = "N",
@@ -54,10 +54,14 @@ final class SettingsChange {
 
         @Option(names = "--dry-run", description = "Only have every server try the settings.")
         boolean isDryRun;
+
+        public boolean isDryRun() {
+            return isDryRun;
+        }
     }
 
     /** @param edit makes the new settings of those that there are; what it finds wrong is an IllegalArgumentException */
-    ExitCode run(ClusterClient client, Function<KeptSettings, SettingsDraft> edit) {
+    public ExitCode run(ClusterClient client, Function<KeptSettings, SettingsDraft> edit) {
         Outcome<SettingsHistory> known = client.settings(invocation.timeout(QUESTION));
         return invocation.report(known, history -> change(client, KeptSettings.of(history), edit));
     }

@@ -13,7 +13,8 @@ import picocli.CommandLine.Spec;
         name = "settings",
         sortOptions = false,
         description = "Shows and changes PostgreSQL's settings that are the same on all nodes.",
-        synopsisSubcommandLabel = "COMMAND")
+        synopsisSubcommandLabel = "COMMAND",
+        footer = {"  clusterctl settings show", "  clusterctl settings set work_mem=16MB"})
 public final class SettingsCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "diff",
         sortOptions = false,
-        description = "Shows what is other in a version of the settings than in an earlier one.")
+        description = "Shows what is other in a version of the settings than in an earlier one.",
+        footer = "  clusterctl settings diff 3 5")
 final class SettingsDiffCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

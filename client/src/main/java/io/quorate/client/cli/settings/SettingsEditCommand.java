@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Opens the settings of all nodes in an editor (VISUAL, EDITOR, or vi), in the form of",
             "postgresql.conf and pg_hba.conf, and records what was saved."
-        })
+        },
+        footer = "  clusterctl settings edit")
 final class SettingsEditCommand implements Callable<Integer> {
     private final Invocation invocation;
 

@@ -14,7 +14,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "history",
         sortOptions = false,
-        description = "Lists the last versions of the settings: when, by whom, and what changed.")
+        description = "Lists the last versions of the settings: when, by whom, and what changed.",
+        footer = "  clusterctl settings history")
 final class SettingsHistoryCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

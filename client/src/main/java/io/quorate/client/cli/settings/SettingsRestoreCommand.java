@@ -14,7 +14,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "restore",
         sortOptions = false,
-        description = "Makes an earlier version of the settings the next one; 0 sets nothing any more.")
+        description = "Makes an earlier version of the settings the next one; 0 sets nothing any more.",
+        footer = "  clusterctl settings restore 3")
 final class SettingsRestoreCommand implements Callable<Integer> {
     private final Invocation invocation;
 

@@ -22,6 +22,11 @@ import picocli.CommandLine.Spec;
         description = {
             "Changes PostgreSQL's settings on all nodes. Every server tries them first.",
             "What PostgreSQL takes over only at a start waits for that: 'clusterctl settings show'."
+        },
+        footer = {
+            "  clusterctl settings set work_mem=16MB",
+            "  clusterctl settings set --reset work_mem",
+            "  clusterctl settings set --add-hba 'hostssl shop app 10.0.0.0/24 scram-sha-256'"
         })
 final class SettingsSetCommand implements Callable<Integer> {
     private final Invocation invocation;

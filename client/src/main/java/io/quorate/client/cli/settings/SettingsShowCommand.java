@@ -23,7 +23,8 @@ import picocli.CommandLine.Command;
         description = {
             "Shows PostgreSQL's settings that are the same on all nodes, which version each",
             "server has, and what it takes over when it is started the next time."
-        })
+        },
+        footer = "  clusterctl settings show")
 final class SettingsShowCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

@@ -65,7 +65,7 @@ class ReleaseCommandTest {
 
     @Test
     void it_says_what_will_happen_and_in_the_end_how_to_start_the_owners_server() {
-        Typed.Result result = run("release", "--yes");
+        Typed.Result result = run("detach", "--yes");
 
         assertThat(result.err())
                 .contains("This ends cluster demo. Clients cannot write from then on.")
@@ -82,9 +82,9 @@ class ReleaseCommandTest {
     void while_the_primary_has_not_stopped_the_outcome_is_open_and_can_be_taken_back() {
         agent.service().status(with(status(false)));
 
-        Typed.Result result = run("--timeout", "1", "release", "--yes");
+        Typed.Result result = run("--timeout", "1", "detach", "--yes");
 
-        assertThat(result.out()).startsWith("not released yet after ").contains("clusterctl release --cancel");
+        assertThat(result.out()).startsWith("not released yet after ").contains("clusterctl detach --cancel");
         assertThat(result.status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
     }
 
@@ -92,7 +92,7 @@ class ReleaseCommandTest {
     void a_release_that_somebody_cancels_has_failed() {
         agent.service().status(with(Statuses.healthy().build()));
 
-        Typed.Result result = run("release", "--yes");
+        Typed.Result result = run("detach", "--yes");
 
         assertThat(result.err()).contains("somebody has cancelled the release: the cluster goes on");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
@@ -106,7 +106,7 @@ class ReleaseCommandTest {
                         .setSource(StatusSource.STATUS_SOURCE_PARTIAL)
                         .build()));
 
-        Typed.Result result = run("--timeout", "1", "release", "--yes");
+        Typed.Result result = run("--timeout", "1", "detach", "--yes");
 
         assertThat(result.out())
                 .startsWith("not known after ")
@@ -122,7 +122,7 @@ class ReleaseCommandTest {
                 .release(failing(
                         Status.FAILED_PRECONDITION.withDescription("it needs format 3, and the cluster uses 2")));
 
-        Typed.Result result = run("release", "--yes");
+        Typed.Result result = run("detach", "--yes");
 
         assertThat(result.err()).contains("refused: it needs format 3").doesNotContain("This ends");
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
@@ -133,7 +133,7 @@ class ReleaseCommandTest {
         agent.service().release(with(ReleaseReply.getDefaultInstance()));
 
         assertThat(run("release", "--cancel").out()).isEqualTo("the cluster goes on\n");
-        assertThat(run("-o", "json", "release", "--cancel").out()).contains("\"cancelled\": true");
-        assertThat(run("release", "--cancel", "--dry-run").status()).isEqualTo(ExitCode.USAGE.number());
+        assertThat(run("-o", "json", "detach", "--cancel").out()).contains("\"cancelled\": true");
+        assertThat(run("detach", "--cancel", "--dry-run").status()).isEqualTo(ExitCode.USAGE.number());
     }
 }

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SettingsCommandsTest {
     private final FakeAgent agent = new FakeAgent();
@@ -88,6 +90,22 @@ class SettingsCommandsTest {
                 .satisfies(parameter -> assertThat(parameter.getValue()).isEqualTo("128MB"));
         assertThat(sent().getHbaLinesCount()).isEqualTo(2);
         assertThat(sent().getIdentLinesList()).containsExactly("staff bert bert");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--verify", "--proof"})
+    void both_names_of_the_option_set_the_verification_schedule(String option) {
+        run("backup", "setup", "--repository", "/mnt/backups", option, "0 5 * * 6", "--dry-run");
+
+        assertThat(sent().toString()).containsPattern("backup\\.proof\"\\s+value: \"0 5 \\* \\* 6\"");
+    }
+
+    @Test
+    void both_names_of_the_verification_option_cannot_be_combined() {
+        Typed.Result result = run("backup", "setup", "--verify", "0 5 * * 6", "--proof", "0 5 * * 0");
+
+        assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
+        assertThat(agent.service().commands()).isEmpty();
     }
 
     @Test

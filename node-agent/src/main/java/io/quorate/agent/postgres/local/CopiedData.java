@@ -63,11 +63,11 @@ public final class CopiedData {
         }
         if (own.filter(Files::exists).isPresent() && Files.isSameFile(own.get(), copy)) {
             throw new OperationFailed(
-                    copy + " is no copy, but a node's own data: 'quorate-agent release-data' gives them back");
+                    copy + " is no copy, but a node's own data: 'quorate-agent detach-data' gives them back");
         }
         if (isOfNode()) {
             throw new OperationFailed(copy + " is no copy, but the data of the node whose state is in "
-                    + state().orElseThrow() + ": 'quorate-agent release-data' gives them back");
+                    + state().orElseThrow() + ": 'quorate-agent detach-data' gives them back");
         }
         requireOwnLinks();
         if (!new DataDirectoryProcesses(copy).all().isEmpty()) {

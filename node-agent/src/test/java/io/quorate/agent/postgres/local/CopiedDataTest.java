@@ -66,7 +66,7 @@ class CopiedDataTest {
         assertThat(release(own))
                 .isInstanceOfSatisfying(
                         ActionResult.Failed.class,
-                        refused -> assertThat(refused.reason()).contains("is no copy", "release-data"));
+                        refused -> assertThat(refused.reason()).contains("is no copy", "detach-data"));
 
         assertThat(new StandingFence(copy).stands()).isTrue();
     }
