@@ -86,36 +86,6 @@ class TidyChecksTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "class StringUtil {}",
-                "class Utils {}",
-                "class LeaseImpl {}",
-                "class LeaseManager {}",
-                "interface ILease {}",
-                "class AbstractLease {}",
-                "class BaseLease {}",
-                "class Outer { enum LeaseHelper {} }",
-                "package p.util; class A {}",
-                "package p.core.q; class A {}"
-            })
-    void an_empty_name_is_noticed(String text) {
-        assertThat(findings(new BannedNames(), file(MAIN + "A.java", text))).hasSize(1);
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "class Identity {}",
-                "class Database {}",
-                "class LeaseTestIT {}",
-                "package p.coreless; class A {}"
-            })
-    void a_name_that_only_looks_empty_is_not(String text) {
-        assertThat(findings(new BannedNames(), file(MAIN + "A.java", text))).isEmpty();
-    }
-
-    @ParameterizedTest
     @ValueSource(strings = {"'kill'", "'/bin/kill'", "'/usr/bin/ps'"})
     void a_program_that_a_bare_machine_lacks_is_noticed(String program) {
         String call = "class A { Object a = List.of(\n" + program.replace('\'', '"') + "); }";

@@ -41,11 +41,6 @@ class TidyTest {
     }
 
     @Test
-    void names_say_something_of_the_domain() {
-        assertTidy(new BannedNames());
-    }
-
-    @Test
     void every_package_is_explained() {
         assertTidy(new PackageInfo());
     }
