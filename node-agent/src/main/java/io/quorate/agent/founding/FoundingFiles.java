@@ -1,10 +1,13 @@
 package io.quorate.agent.founding;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.agent.config.Address;
 import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.StateFile;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
@@ -69,14 +72,16 @@ final class FoundingFiles {
 
     /** As they were when the node was taken in; empty after a join by an older release. */
     List<Address> readMembers() throws IOException {
-        try {
-            return Arrays.stream(values(word).getOrDefault(MEMBERS, "").split(" "))
-                    .filter(text -> !text.isEmpty())
-                    .map(Address::parse)
-                    .toList();
-        } catch (IllegalArgumentException e) {
-            throw new IOException(word + " was damaged: " + e.getMessage(), e);
-        }
+        return StateFile.failIfDamaged(
+                        word,
+                        UTF_8,
+                        contents -> Arrays.stream(values(contents)
+                                        .getOrDefault(MEMBERS, "")
+                                        .split(" "))
+                                .filter(text -> !text.isEmpty())
+                                .map(Address::parse)
+                                .toList())
+                .orElseThrow(() -> new NoSuchFileException(word.toString()));
     }
 
     /**
@@ -118,29 +123,26 @@ final class FoundingFiles {
     }
 
     private static Optional<FoundingRecord> read(Path file) throws IOException {
-        if (Files.notExists(file)) {
-            return Optional.empty();
-        }
-        Map<String, String> values = values(file);
-        try {
-            return Optional.of(new FoundingRecord(
-                    value(values, "cluster"),
-                    new NodeId(value(values, "node")),
-                    value(values, "word"),
-                    Arrays.stream(value(values, "founded_with").split(" "))
-                            .filter(text -> !text.isEmpty())
-                            .collect(Collectors.toCollection(TreeSet::new)),
-                    Integer.parseInt(values.getOrDefault("recovery", "0")),
-                    Integer.parseInt(values.getOrDefault("raft_incarnation", "1")),
-                    Long.parseLong(values.getOrDefault("founds_until", "0"))));
-        } catch (IllegalArgumentException e) {
-            throw new IOException(file + " was damaged: " + e.getMessage(), e);
-        }
+        return StateFile.failIfDamaged(file, UTF_8, FoundingFiles::parse);
     }
 
-    private static Map<String, String> values(Path file) throws IOException {
+    private static FoundingRecord parse(String contents) {
+        Map<String, String> values = values(contents);
+        return new FoundingRecord(
+                value(values, "cluster"),
+                new NodeId(value(values, "node")),
+                value(values, "word"),
+                Arrays.stream(value(values, "founded_with").split(" "))
+                        .filter(text -> !text.isEmpty())
+                        .collect(Collectors.toCollection(TreeSet::new)),
+                Integer.parseInt(values.getOrDefault("recovery", "0")),
+                Integer.parseInt(values.getOrDefault("raft_incarnation", "1")),
+                Long.parseLong(values.getOrDefault("founds_until", "0")));
+    }
+
+    private static Map<String, String> values(String contents) {
         Map<String, String> values = new LinkedHashMap<>();
-        for (String line : Files.readAllLines(file)) {
+        for (String line : contents.lines().toList()) {
             int equals = line.indexOf('=');
             if (!line.startsWith("#") && equals > 0) {
                 values.put(line.substring(0, equals), line.substring(equals + 1));

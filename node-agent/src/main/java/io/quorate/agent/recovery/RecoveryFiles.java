@@ -1,6 +1,9 @@
 package io.quorate.agent.recovery;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,11 +37,12 @@ public final class RecoveryFiles {
 
     /** The order that this node has taken last, carried out or not yet. */
     public Optional<RecoveryOrder> readOrder() throws IOException {
-        if (Files.notExists(order)) {
-            return Optional.empty();
-        }
+        return StateFile.failIfDamaged(order, UTF_8, this::parseOrder);
+    }
+
+    private RecoveryOrder parseOrder(String text) throws IOException {
         try {
-            return Optional.of(RecoveryOrder.parse(Files.readString(order)));
+            return RecoveryOrder.parse(text);
         } catch (RecoveryRefusal e) {
             throw new IOException(order + ": " + e.getMessage(), e);
         }
@@ -51,14 +55,15 @@ public final class RecoveryFiles {
 
     /** Number of the latest recovery that this node has met; 0 when it has met none. */
     public int readLeftBehindBy() throws IOException {
-        if (Files.notExists(leftBehind)) {
-            return 0;
-        }
-        String text = Files.readString(leftBehind).strip();
+        return StateFile.failIfDamaged(leftBehind, UTF_8, text -> parseNumber(text.strip()))
+                .orElse(0);
+    }
+
+    private static int parseNumber(String text) {
         try {
             return Integer.parseInt(text);
         } catch (NumberFormatException e) {
-            throw new IOException(leftBehind + " was damaged: it holds '" + text + "', not a number", e);
+            throw new IllegalArgumentException("expected a number, found '" + text + "'", e);
         }
     }
 

@@ -1,6 +1,9 @@
 package io.quorate.agent.release;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.StateFile;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,20 +48,20 @@ public final class ReleaseFile {
     }
 
     public Optional<Note> read() throws IOException {
-        if (!isThere()) {
-            return Optional.empty();
-        }
-        List<String> lines = Files.readAllLines(file);
+        return StateFile.failIfDamaged(file, UTF_8, ReleaseFile::parse);
+    }
+
+    private static Note parse(String text) {
+        List<String> lines = text.lines().toList();
         boolean isWhole = lines.size() == 4
                 && NodeId.isValid(lines.get(0))
                 && List.of(HERE, ELSEWHERE).contains(lines.get(2))
                 && List.of(DONE, TO_DO).contains(lines.get(3));
         if (!isWhole) {
-            throw new IOException(file + " was damaged: it holds " + lines + ", not a node, a person, '" + HERE
-                    + "' or '" + ELSEWHERE + "', and '" + DONE + "' or '" + TO_DO + "'");
+            throw new IllegalArgumentException("expected four lines (a node name, a requester, '" + HERE + "' or '"
+                    + ELSEWHERE + "', and '" + DONE + "' or '" + TO_DO + "'), found " + lines);
         }
-        return Optional.of(
-                new Note(new NodeId(lines.get(0)), lines.get(1), HERE.equals(lines.get(2)), DONE.equals(lines.get(3))));
+        return new Note(new NodeId(lines.get(0)), lines.get(1), HERE.equals(lines.get(2)), DONE.equals(lines.get(3)));
     }
 
     public void write(Note note) throws IOException {

@@ -1,13 +1,16 @@
 package io.quorate.agent.transport;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.quorate.agent.identity.Authority;
 import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.process.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The stage that this agent has reached, kept over its restarts. Thread-safe. */
@@ -28,15 +31,10 @@ final class Changeover {
             DurableFiles.ofAgent().makeDirectory(stateDirectory);
             changeover.keep(Stage.DONE);
         }
-        if (Files.exists(changeover.file)) {
-            String text = RawText.read(changeover.file).strip();
-            // A text that says neither is damaged: to listen to both is always safe.
-            changeover.kept = Stream.of(Stage.DIALS, Stage.DONE)
-                    .filter(stage -> word(stage).equals(text))
-                    .findFirst()
-                    .orElse(Stage.LISTENS);
-            changeover.stage = changeover.kept;
-        }
+        // A text that says neither is damaged: to listen to both is always safe.
+        changeover.kept = StateFile.ignoreIfDamaged(changeover.file, ISO_8859_1, Changeover::parse)
+                .orElse(Stage.LISTENS);
+        changeover.stage = changeover.kept;
         return changeover;
     }
 
@@ -80,6 +78,12 @@ final class Changeover {
     /** When every agent dials TLS, who still does without is a stranger. */
     boolean takesPlaintext() {
         return kept != Stage.DONE;
+    }
+
+    private static Optional<Stage> parse(String text) {
+        return Stream.of(Stage.DIALS, Stage.DONE)
+                .filter(stage -> word(stage).equals(text.strip()))
+                .findFirst();
     }
 
     private static String word(Stage stage) {

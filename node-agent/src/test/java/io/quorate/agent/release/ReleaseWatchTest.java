@@ -108,6 +108,6 @@ class ReleaseWatchTest {
 
         assertThatThrownBy(() -> new ReleaseFile(state).read())
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("released was damaged: it holds [node-a]");
+                .hasMessageContainingAll("released", "[node-a]");
     }
 }

@@ -1,6 +1,9 @@
 package io.quorate.agent.postgres.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +65,8 @@ public final class ReleaseRecord {
     private Optional<List<String>> read() throws IOException {
         Path file = files.released();
         return DataDirectoryLook.isThere(file)
-                ? Optional.of(Files.readString(file).lines().toList()).filter(lines -> lines.size() == LINES)
+                ? StateFile.ignoreIfDamaged(
+                        file, UTF_8, text -> Optional.of(text.lines().toList()).filter(lines -> lines.size() == LINES))
                 : Optional.empty();
     }
 

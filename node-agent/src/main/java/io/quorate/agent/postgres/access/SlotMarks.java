@@ -1,13 +1,16 @@
 package io.quorate.agent.postgres.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.StateFile;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -116,15 +119,16 @@ public final class SlotMarks {
 
     private Map<String, String> all() throws IOException {
         Map<String, String> marks = new TreeMap<>();
-        if (Files.exists(file)) {
-            for (String line : Files.readAllLines(file)) {
-                int blank = line.indexOf(' ');
-                if (blank > 0) {
-                    marks.put(line.substring(0, blank), line.substring(blank + 1));
-                }
-            }
-        }
+        StateFile.skipDamagedLines(file, UTF_8, SlotMarks::parse)
+                .forEach(mark -> marks.put(mark.getKey(), mark.getValue()));
         return marks;
+    }
+
+    private static Optional<Map.Entry<String, String>> parse(String line) {
+        int blank = line.indexOf(' ');
+        return blank > 0
+                ? Optional.of(Map.entry(line.substring(0, blank), line.substring(blank + 1)))
+                : Optional.empty();
     }
 
     /** What was seen in one epoch says nothing of a later one: whoever was slow comes too late. */

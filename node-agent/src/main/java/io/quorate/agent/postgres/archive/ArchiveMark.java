@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.process.StateFile;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -82,17 +83,11 @@ final class ArchiveMark {
     }
 
     private static Optional<WalPosition> parse(Path file) throws IOException {
-        if (!Files.exists(file)) {
-            return Optional.empty();
-        }
-        String[] words =
-                Files.readString(file, StandardCharsets.ISO_8859_1).strip().split(" ", -1);
-        try {
+        return StateFile.ignoreIfDamaged(file, StandardCharsets.ISO_8859_1, text -> {
+            String[] words = text.strip().split(" ", -1);
             return words.length == 2
                     ? Optional.of(new WalPosition(new Timeline(Long.parseLong(words[0])), Lsn.parse(words[1])))
                     : Optional.empty();
-        } catch (IllegalArgumentException garbled) {
-            return Optional.empty();
-        }
+        });
     }
 }

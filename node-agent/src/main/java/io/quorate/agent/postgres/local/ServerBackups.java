@@ -1,5 +1,7 @@
 package io.quorate.agent.postgres.local;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.DumpPlan;
@@ -27,7 +29,7 @@ import io.quorate.agent.postgres.restore.RepositoryInspection;
 import io.quorate.agent.postgres.restore.StanzaRecord;
 import io.quorate.agent.postgres.restore.VerificationFailures;
 import io.quorate.agent.postgres.restore.VerificationPreconditions;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.process.StateFile;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -62,7 +64,7 @@ public final class ServerBackups {
 
     private volatile Optional<BackupInfo> lastInspected = Optional.empty();
 
-    ServerBackups(ServerContext on) {
+    public ServerBackups(ServerContext on) {
         this.on = on;
         this.ownFailure = new VerificationFailures(on, "backup_verification_failure.txt");
         this.otherFailure = new VerificationFailures(on, "backup_verification_failure_of_peer.txt");
@@ -299,10 +301,14 @@ public final class ServerBackups {
 
     /** The timeline that follows the last one; 0 for none. */
     private long gap() throws IOException {
-        String text = Files.exists(on.files().archiveGap())
-                ? RawText.read(on.files().archiveGap()).strip()
-                : "";
-        return text.matches("[0-9]{1,10}") ? Long.parseLong(text) : 0;
+        return StateFile.ignoreIfDamaged(on.files().archiveGap(), ISO_8859_1, ServerBackups::parseGap)
+                .orElse(0L);
+    }
+
+    private static Optional<Long> parseGap(String text) {
+        return Optional.of(text.strip())
+                .filter(number -> number.matches("[0-9]{1,10}"))
+                .map(Long::parseLong);
     }
 
     /** OIDs of those that lie outside of the data directory. */
@@ -418,7 +424,11 @@ public final class ServerBackups {
 
     /** Empty when this node has proved none. */
     public Optional<Proof> lastProof() throws IOException {
-        Matcher words = PROOF.matcher(Files.exists(proofFile()) ? RawText.read(proofFile()) : "");
+        return StateFile.ignoreIfDamaged(proofFile(), ISO_8859_1, ServerBackups::parseVerification);
+    }
+
+    private static Optional<Proof> parseVerification(String text) {
+        Matcher words = PROOF.matcher(text);
         return words.matches()
                 ? Optional.of(new Proof(
                         words.group(1),

@@ -1,7 +1,10 @@
 package io.quorate.agent.postgres.rejoin;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.process.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** What was kept aside, moved and removed, and when: a line for each, in a file that stays when what it names is gone. */
 final class KeptIndex {
@@ -43,13 +47,16 @@ final class KeptIndex {
     /** Sizes of the directories that were moved aside, by name. */
     Map<String, Long> movedBytes() throws IOException {
         Map<String, Long> sizes = new HashMap<>();
-        for (String line : lines()) {
-            String[] fields = line.split(" ", 5);
-            if (fields.length == 5 && fields[1].equals(MOVED) && fields[3].matches("[0-9]{1,18}")) {
-                sizes.put(fields[2], Long.parseLong(fields[3]));
-            }
-        }
+        StateFile.skipDamagedLines(file, UTF_8, KeptIndex::parseMoved)
+                .forEach(size -> sizes.put(size.getKey(), size.getValue()));
         return sizes;
+    }
+
+    private static Optional<Map.Entry<String, Long>> parseMoved(String line) {
+        String[] fields = line.split(" ", 5);
+        return fields.length == 5 && fields[1].equals(MOVED) && fields[3].matches("[0-9]{1,18}")
+                ? Optional.of(Map.entry(fields[2], Long.parseLong(fields[3])))
+                : Optional.empty();
     }
 
     private void add(String action, String name, long fileBytes, String words) throws IOException {

@@ -1,15 +1,15 @@
 package io.quorate.agent.postgres.restore;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.RepositoryHealth.Detected;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.process.StateFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -108,16 +108,14 @@ public final class StanzaRecord {
 
     /** Each line has a time and a text. Other lines are ignored, so a damaged file never grants the permission. */
     private List<Detected<String>> read(String name) throws IOException {
-        Path file = directory.resolve(name);
-        List<Detected<String>> entries = new ArrayList<>();
-        for (String line :
-                (Files.exists(file) ? RawText.read(file) : "").lines().toList()) {
-            if (line.matches("[0-9]{1,12} .+")) {
-                String[] fields = line.split(" ", 2);
-                entries.add(new Detected<>(fields[1], Instant.ofEpochSecond(Long.parseLong(fields[0]))));
-            }
-        }
-        return entries;
+        return StateFile.skipDamagedLines(directory.resolve(name), ISO_8859_1, StanzaRecord::parse);
+    }
+
+    private static Optional<Detected<String>> parse(String line) {
+        String[] fields = line.split(" ", 2);
+        return line.matches("[0-9]{1,12} .+")
+                ? Optional.of(new Detected<>(fields[1], Instant.ofEpochSecond(Long.parseLong(fields[0]))))
+                : Optional.empty();
     }
 
     private void write(String name, List<Detected<String>> entries) throws IOException {

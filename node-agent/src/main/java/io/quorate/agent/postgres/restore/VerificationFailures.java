@@ -1,8 +1,11 @@
 package io.quorate.agent.postgres.restore;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.quorate.agent.postgres.FailedVerification;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.RawText;
+import io.quorate.agent.process.StateFile;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -26,7 +29,11 @@ public final class VerificationFailures {
     }
 
     public synchronized Optional<FailedVerification> read() throws IOException {
-        Matcher fields = FORMAT.matcher(Files.exists(file) ? RawText.read(file) : "");
+        return StateFile.ignoreIfDamaged(file, ISO_8859_1, VerificationFailures::parse);
+    }
+
+    private static Optional<FailedVerification> parse(String text) {
+        Matcher fields = FORMAT.matcher(text);
         return fields.matches()
                 ? Optional.of(new FailedVerification(
                         fields.group(1),
