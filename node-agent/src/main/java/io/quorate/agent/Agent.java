@@ -10,6 +10,7 @@ import io.quorate.agent.api.ListenException;
 import io.quorate.agent.api.Newcomers;
 import io.quorate.agent.api.RecoveryCalls;
 import io.quorate.agent.api.SettingsTrials;
+import io.quorate.agent.backup.BackupSchedule;
 import io.quorate.agent.cli.Version;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
@@ -50,6 +51,7 @@ import io.quorate.agent.settings.SettingsKeeper;
 import io.quorate.agent.settings.SlotKeeper;
 import io.quorate.agent.time.ProcUptimeClock;
 import io.quorate.agent.transport.OwnTransport;
+import io.quorate.agent.upgrade.ServerUpgrade;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.ClusterLog;
@@ -166,7 +168,9 @@ public final class Agent implements AutoCloseable {
                 journal,
                 recoveryCalls(founding, log, loop),
                 new CheckCalls(config, log, local.watched()),
-                opened(new NodeOrders(self, loop, log, router, board, local)),
+                loop::order,
+                local.upgrade().map(server -> opened(new ServerUpgrade(self, log, router, server, loop::restart))),
+                local.backups().map(server -> opened(BackupSchedule.start(self, log, board, server))),
                 startKeepers(log, board, channels, journal),
                 new Newcomers(
                         config, founding.recovery().map(RecoveryOrder::text).orElse("")),

@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -43,11 +42,6 @@ final class AgentRun {
         this.notices = notices;
     }
 
-    /** The guard's program. */
-    static Path guardScript() {
-        return Path.of(System.getProperty(ShippedLibraries.HOME, "."), "libexec", "guard.sh");
-    }
-
     /**
      * Blocks until the agent has ended. Once.
      *
@@ -70,10 +64,10 @@ final class AgentRun {
 
     private AgentExit runAlone(AgentConfig config, boolean isBootstrap, Optional<Duration> patience)
             throws IOException, InterruptedException {
-        if (config.postgres().isPresent() && !Files.isReadable(guardScript())) {
+        if (config.postgres().isPresent() && !Files.isReadable(ShippedLibraries.guardScript())) {
             return refuse(
                     AgentExit.PRECONDITION,
-                    "the guard's program " + guardScript() + " is missing: without a guard no lease;"
+                    "the guard's program " + ShippedLibraries.guardScript() + " is missing: without a guard no lease;"
                             + " start the agent by bin/quorate-agent of the distribution");
         }
         notices.starting(LONGEST_START);
@@ -118,7 +112,7 @@ final class AgentRun {
             return refuse(AgentExit.CONFIGURATION, String.valueOf(invalid.getMessage()));
         }
         try {
-            LocalServer local = LocalServers.ofAgent(config, guardScript(), protection);
+            LocalServer local = LocalServers.ofAgent(config, ShippedLibraries.guardScript(), protection);
             local.lookAhead();
             boolean mayFound = FoundingProcess.mayFound(config, isBootstrap);
             OwnTransport transport = OwnTransport.of(config, mayFound);
@@ -167,7 +161,7 @@ final class AgentRun {
             }
             return released.get();
         }
-        Optional<String> left = new NodeEnd(config, guardScript(), order::tell).run(order.limit());
+        Optional<String> left = new NodeEnd(config, ShippedLibraries.guardScript(), order::tell).run(order.limit());
         if (left.isPresent()) {
             order.failed(left.get());
             return AgentExit.FENCED;

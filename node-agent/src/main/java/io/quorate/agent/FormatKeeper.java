@@ -4,16 +4,13 @@ import io.quorate.agent.decision.FormatPlan;
 import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.peer.StatusBoard;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.LogStorage;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterState;
 import java.time.Duration;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,11 +24,7 @@ final class FormatKeeper implements AutoCloseable {
     private final LogStorage storage;
     private final StatusBoard board;
     private final Journal journal;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread keeper = new Thread(task, "format");
-        keeper.setDaemon(true);
-        return keeper;
-    });
+    private final PeriodicTask task = PeriodicTask.of("format", this::look, FormatKeeper::logFailure);
 
     FormatKeeper(ClusterLog log, LogStorage storage, StatusBoard board, Journal journal) {
         this.log = log;
@@ -42,18 +35,12 @@ final class FormatKeeper implements AutoCloseable {
 
     static FormatKeeper start(ClusterLog log, LogStorage storage, StatusBoard board, Journal journal) {
         FormatKeeper keeper = new FormatKeeper(log, storage, board, journal);
-        ScheduledFuture<?> unused = keeper.thread.scheduleWithFixedDelay(
-                keeper::run, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        keeper.task.start(INTERVAL, INTERVAL);
         return keeper;
     }
 
-    /** The outermost frame of the thread: an exception would silently end the schedule. */
-    private void run() {
-        try {
-            look();
-        } catch (RuntimeException e) {
-            LOG.atError().setCause(e).log("the log's format could not be looked after; the next attempt follows");
-        }
+    private static void logFailure(Exception e) {
+        LOG.atError().setCause(e).log("the log's format could not be looked after; the next attempt follows");
     }
 
     void look() {
@@ -94,6 +81,6 @@ final class FormatKeeper implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        task.close();
     }
 }

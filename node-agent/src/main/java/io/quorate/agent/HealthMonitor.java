@@ -7,6 +7,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.postgres.local.ServerHealth;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.log.Proposals;
@@ -17,10 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -44,11 +41,7 @@ final class HealthMonitor implements AutoCloseable {
     private final Supplier<ClusterView> views;
     private final Proposals proposals;
     private final Journal journal;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread monitor = new Thread(task, "health-monitor");
-        monitor.setDaemon(true);
-        return monitor;
-    });
+    private final PeriodicTask task = PeriodicTask.of("health-monitor", this::tick, HealthMonitor::logFailure);
     private final Optional<ServerHealth> server;
     private Set<HealthCondition> logged = Set.of();
     private long earliestSwitchover = System.nanoTime();
@@ -68,22 +61,19 @@ final class HealthMonitor implements AutoCloseable {
     }
 
     void start() {
-        ScheduledFuture<?> unused =
-                thread.scheduleWithFixedDelay(this::tick, 0, TICK.toMillis(), TimeUnit.MILLISECONDS);
+        task.start(Duration.ZERO, TICK);
     }
 
     private void tick() {
-        try {
-            ClusterState state = views.get().state();
-            server.ifPresent(health -> health.poll(state.isFounded() && !state.isInMaintenance(self)));
-            ClusterView view = views.get();
-            view.fresh(self)
-                    .flatMap(status -> status.remarks().health())
-                    .ifPresent(report -> logChanges(report.issues()));
-            switchOverIfDue(view);
-        } catch (RuntimeException e) {
-            LOG.atError().setCause(e).log("the health monitor failed, and continues");
-        }
+        ClusterState state = views.get().state();
+        server.ifPresent(health -> health.poll(state.isFounded() && !state.isInMaintenance(self)));
+        ClusterView view = views.get();
+        view.fresh(self).flatMap(status -> status.remarks().health()).ifPresent(report -> logChanges(report.issues()));
+        switchOverIfDue(view);
+    }
+
+    private static void logFailure(Exception e) {
+        LOG.atError().setCause(e).log("the health monitor failed, and continues");
     }
 
     private void logChanges(List<HealthIssue> issues) {
@@ -128,9 +118,7 @@ final class HealthMonitor implements AutoCloseable {
     /** Does not wait: a probe that is running ends at its own time limit. */
     @Override
     public void close() {
-        if (!thread.isShutdown()) {
-            thread.execute(() -> server.ifPresent(ServerHealth::close));
-            thread.shutdown();
-        }
+        boolean unused = task.execute(() -> server.ifPresent(ServerHealth::close));
+        task.stopAfterCurrentRun();
     }
 }

@@ -52,7 +52,7 @@ final class LocalDataDirectories implements DataDirectoryWork {
 
     @Override
     public boolean endServer(AgentConfig config) {
-        try (LocalServer local = LocalServers.of(config, AgentRun.guardScript(), ServerAccount.ofAgent())) {
+        try (LocalServer local = LocalServers.of(config, ShippedLibraries.guardScript(), ServerAccount.ofAgent())) {
             return local.isWitness() || local.fence().getAsBoolean();
         }
     }
@@ -118,7 +118,7 @@ final class LocalDataDirectories implements DataDirectoryWork {
                 ServerAccount.ofAgent(),
                 // Also a server whose directory was renamed: the guards are there for it.
                 new DataDirectoryProcesses(data, LastServer.in(lease, boot), () -> false),
-                new Guard(AgentRun.guardScript(), data, lease, new ProcUptimeClock(), boot));
+                new Guard(ShippedLibraries.guardScript(), data, lease, new ProcUptimeClock(), boot));
     }
 
     private static Report report(ActionResult<List<String>> result) {
@@ -134,6 +134,6 @@ final class LocalDataDirectories implements DataDirectoryWork {
     @Override
     public boolean stop(AgentConfig config, StopLimit limit, Consumer<String> news)
             throws IOException, InterruptedException {
-        return new StopWork(config, AgentRun.guardScript(), news).run(limit);
+        return new StopWork(config, ShippedLibraries.guardScript(), news).run(limit);
     }
 }

@@ -7,12 +7,14 @@ import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.fencing.LoadWatch;
 import io.quorate.agent.fencing.StopTimeWatch;
+import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.local.AdoptedServer;
 import io.quorate.agent.postgres.local.NodeSettings;
 import io.quorate.agent.postgres.local.ServerArchive;
 import io.quorate.agent.postgres.local.ServerBackups;
 import io.quorate.agent.postgres.local.ServerUpkeep;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.agent.process.ServerProcesses;
 import java.time.Duration;
 import java.util.Optional;
@@ -29,6 +31,8 @@ import java.util.function.BooleanSupplier;
  * @param settings brings the settings that are the same on all nodes to the server; empty on a witness
  * @param upkeep puts right what the cluster relies on in the server; empty on a witness
  * @param adopted tells what the server had before Quorate; empty on a witness
+ * @param backups makes and verifies backups of the server; empty on a witness
+ * @param upgrade replaces the data in a major upgrade or a restore; empty on a witness
  */
 public record LocalServer(
         boolean isWitness,
@@ -43,6 +47,8 @@ public record LocalServer(
         Optional<NodeSettings> settings,
         Optional<ServerUpkeep> upkeep,
         Optional<AdoptedServer> adopted,
+        Optional<ServerBackups> backups,
+        Optional<MajorUpgrade> upgrade,
         Runnable closing)
         implements AutoCloseable {
     private static final GuardStopTime NO_GUARD = GuardStopTime.untried(Duration.ZERO);
@@ -55,8 +61,7 @@ public record LocalServer(
      */
     void lookAhead() throws InterruptedException {
         trials.ifPresent(trial -> trial.start(holdsDeadline() ? AFTER_ADOPTION : Duration.ZERO));
-        Thread look = new Thread(server::observe, "first-look");
-        look.setDaemon(true);
+        Thread look = DaemonThreads.create("first-look", server::observe);
         look.start();
         if (load.isPresent()) {
             load.get().start();
@@ -71,11 +76,6 @@ public record LocalServer(
     /** The WAL archive that the server feeds; empty on a witness. */
     Optional<ServerArchive> archive() {
         return upkeep.map(ServerUpkeep::archive);
-    }
-
-    /** Of the server's data; empty on a witness. */
-    Optional<ServerBackups> backups() {
-        return upkeep.map(ServerUpkeep::backups);
     }
 
     /** Whether other nodes get into the server by TLS; empty while that is not known, and on a witness. */

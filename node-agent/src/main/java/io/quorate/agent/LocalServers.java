@@ -10,9 +10,15 @@ import io.quorate.agent.fencing.ProcessGuard;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.fencing.StopTimeWatch;
 import io.quorate.agent.postgres.ServerAccount;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.local.AdoptedServer;
 import io.quorate.agent.postgres.local.AdoptionPreflight;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
+import io.quorate.agent.postgres.local.LocalUpgrade;
+import io.quorate.agent.postgres.local.NodeSettings;
 import io.quorate.agent.postgres.local.OwnData;
+import io.quorate.agent.postgres.local.ServerBackups;
+import io.quorate.agent.postgres.local.ServerUpkeep;
 import io.quorate.agent.process.DataDirectoryProcesses;
 import io.quorate.agent.process.LastServer;
 import io.quorate.agent.scheduling.LoadProtection;
@@ -66,12 +72,14 @@ public final class LocalServers {
                 config.postgres().orElseThrow().adopt());
         DataDirectoryProcesses processes = new DataDirectoryProcesses(data, last, own::areOthers);
         LocalPostgresServer server = new LocalPostgresServer(config.toServerSettings(), account, processes, own);
+        ServerContext context = server.context();
+        ServerUpkeep upkeep = new ServerUpkeep(context);
         List<String> realTime = protection.map(LoadProtection::guardPrefix).orElse(List.of());
         Guard process = new Guard(guardScript, realTime, data, lease, clock, boot);
         StopTimeWatch trials =
                 new StopTimeWatch(guardScript, realTime, lease, clock, boot, config.guardStopTimeFloor());
         Optional<LoadWatch> load =
-                protection.map(applied -> new LoadWatch(applied, last, process, server.upkeep()::maxConnections));
+                protection.map(applied -> new LoadWatch(applied, last, process, upkeep::maxConnections));
         return new LocalServer(
                 false,
                 server,
@@ -86,9 +94,11 @@ public final class LocalServers {
                 load,
                 Optional.of(new WatchedServer(
                         process::countWorking, server::figures, () -> load.flatMap(LoadWatch::report))),
-                Optional.of(server.settings()),
-                Optional.of(server.upkeep()),
-                Optional.of(server.adopted(() -> adoptionObstacle(config, account))),
+                Optional.of(new NodeSettings(context, own::areOthers)),
+                Optional.of(upkeep),
+                Optional.of(new AdoptedServer(context, () -> adoptionObstacle(config, account), own::isServerThere)),
+                Optional.of(new ServerBackups(context)),
+                Optional.of(new LocalUpgrade(context)),
                 server::close);
     }
 

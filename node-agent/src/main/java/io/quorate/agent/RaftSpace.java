@@ -5,6 +5,7 @@ import io.quorate.agent.disk.DiskReserve;
 import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.agent.process.Volume;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
@@ -14,10 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -39,11 +36,6 @@ final class RaftSpace implements AutoCloseable {
 
     private final AgentConfig config;
     private final RaftDirectory directory;
-    private final ScheduledExecutorService thread = Executors.newScheduledThreadPool(2, task -> {
-        Thread watcher = new Thread(task, "raft-space");
-        watcher.setDaemon(true);
-        return watcher;
-    });
     private final Watch raft = new Watch();
     private final Watch state = new Watch();
     private volatile boolean hasStoppedServer;
@@ -99,12 +91,8 @@ final class RaftSpace implements AutoCloseable {
 
     /** @param isServerStarting whether PostgreSQL is about to be started or promoted */
     void start(AgentLoop loop, BooleanSupplier isServerStarting) {
-        schedule(() -> raft.poll(() -> checkRaft(loop, isServerStarting)));
-        schedule(() -> state.poll(() -> checkState(isServerStarting)));
-    }
-
-    private void schedule(Runnable task) {
-        ScheduledFuture<?> unused = thread.scheduleWithFixedDelay(task, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        raft.start(() -> checkRaft(loop, isServerStarting));
+        state.start(() -> checkState(isServerStarting));
     }
 
     /** Any other file in the Raft directory would make an empty one look used, so a reserve there lies in the group's directory. */
@@ -182,7 +170,8 @@ final class RaftSpace implements AutoCloseable {
     @Override
     public void close() {
         // An interrupt would close the reserve file in the middle of a step.
-        thread.shutdown();
+        raft.task.ifPresent(PeriodicTask::stopAfterCurrentRun);
+        state.task.ifPresent(PeriodicTask::stopAfterCurrentRun);
     }
 
     @FunctionalInterface
@@ -194,18 +183,16 @@ final class RaftSpace implements AutoCloseable {
     private static final class Watch {
         private Optional<DiskReserve> reserve = Optional.empty();
         private volatile Optional<HealthIssue> issue = Optional.empty();
-        private boolean hasFailed;
+        private volatile Optional<PeriodicTask> task = Optional.empty();
 
-        void poll(Check check) {
-            try {
-                issue = check.run();
-                hasFailed = false;
-            } catch (IOException | RuntimeException e) {
-                if (!hasFailed) {
-                    LOG.atWarn().setCause(e).log("could not check the free disk space");
-                }
-                hasFailed = true;
-            }
+        void start(Check check) {
+            PeriodicTask polling = PeriodicTask.of("raft-space", () -> issue = check.run(), Watch::logFailure);
+            task = Optional.of(polling);
+            polling.start(Duration.ZERO, INTERVAL);
+        }
+
+        private static void logFailure(Exception e) {
+            LOG.atWarn().setCause(e).log("could not check the free disk space");
         }
     }
 }

@@ -47,7 +47,8 @@ final class ReleasedNode {
         }
         Optional<String> left = note.get().isHere()
                 ? giveBack()
-                : new NodeEnd(config, AgentRun.guardScript(), ReleasedNode::tell).run(StopLimit.withoutProgress(LIMIT));
+                : new NodeEnd(config, ShippedLibraries.guardScript(), ReleasedNode::tell)
+                        .run(StopLimit.withoutProgress(LIMIT));
         if (left.isPresent()) {
             messages.accept("the cluster was released, and this node is not done with it: " + left.get());
             return Optional.of(AgentExit.PRECONDITION);

@@ -30,4 +30,9 @@ final class ShippedLibraries {
             throw new IllegalStateException(directory + " cannot be read", e);
         }
     }
+
+    /** The guard's program. */
+    static Path guardScript() {
+        return Path.of(System.getProperty(HOME, "."), "libexec", "guard.sh");
+    }
 }

@@ -4,16 +4,13 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.identity.IdentityException;
 import io.quorate.agent.peer.PeerChannels;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.agent.transport.OwnTransport;
 import io.quorate.agent.transport.Stage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -30,11 +27,7 @@ final class TransportKeeper implements AutoCloseable {
     private final OwnTransport transport;
     private final Address self;
     private final PeerChannels channels;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread keeper = new Thread(task, "transport");
-        keeper.setDaemon(true);
-        return keeper;
-    });
+    private final PeriodicTask task = PeriodicTask.of("transport", this::look, TransportKeeper::logFailure);
     private final BooleanSupplier knowsMembers;
     private boolean knewMembers;
     private List<String> written = List.of();
@@ -57,8 +50,7 @@ final class TransportKeeper implements AutoCloseable {
         Address self = Address.parse(config.self().apiAddress());
         TransportKeeper keeper = new TransportKeeper(transport, self, channels, knowsMembers);
         if (!config.isPlaintext()) {
-            ScheduledFuture<?> unused =
-                    keeper.thread.scheduleWithFixedDelay(keeper::look, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            keeper.task.start(Duration.ZERO, INTERVAL);
         }
         return keeper;
     }
@@ -68,8 +60,7 @@ final class TransportKeeper implements AutoCloseable {
         return problem.stream().toList();
     }
 
-    /** The outermost frame of the thread: an exception would silently end the schedule. */
-    private void look() {
+    private void look() throws IOException, IdentityException, InterruptedException {
         try {
             List<Address> others =
                     channels.others().values().stream().map(Address::parse).toList();
@@ -86,10 +77,12 @@ final class TransportKeeper implements AutoCloseable {
             }
         } catch (IOException | IdentityException | RuntimeException e) {
             problem = Optional.of("what its agent needs for TLS cannot be written: " + e.getMessage());
-            LOG.atError().setCause(e).log("the agent's TLS could not be looked after; the next attempt follows");
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
+            throw e;
         }
+    }
+
+    private static void logFailure(Exception e) {
+        LOG.atError().setCause(e).log("the agent's TLS could not be looked after; the next attempt follows");
     }
 
     private void writeOperatorFile(List<Address> others) throws IOException, IdentityException {
@@ -104,6 +97,6 @@ final class TransportKeeper implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        task.close();
     }
 }

@@ -62,6 +62,8 @@ final class WitnessServer implements PostgresServer, ServerProcesses, LeaseGuard
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
                 () -> {});
     }
 

@@ -3,6 +3,7 @@ package io.quorate.agent.api;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.agent.transport.AgentTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** The gRPC server of an agent: one address for the other agents and for clients. */
 public final class ApiServer implements AutoCloseable {
@@ -83,18 +83,13 @@ public final class ApiServer implements AutoCloseable {
 
     /** When the queue is full the network thread does the work itself: it then reads no more calls meanwhile. */
     private static ThreadPoolExecutor boundedExecutor() {
-        AtomicInteger number = new AtomicInteger();
         ThreadPoolExecutor executor = new ThreadPoolExecutor(
                 THREADS,
                 THREADS,
                 1,
                 TimeUnit.MINUTES,
                 new ArrayBlockingQueue<>(MAX_QUEUED),
-                task -> {
-                    Thread named = new Thread(task, "api-" + number.incrementAndGet());
-                    named.setDaemon(true);
-                    return named;
-                },
+                DaemonThreads.numbered("api"),
                 new ThreadPoolExecutor.CallerRunsPolicy());
         executor.allowCoreThreadTimeOut(true);
         return executor;

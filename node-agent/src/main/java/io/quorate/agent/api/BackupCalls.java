@@ -2,6 +2,7 @@ package io.quorate.agent.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.agent.backup.BackupSchedule;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.KnownBackups;
 import io.quorate.agent.postgres.StoredBackup;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** The cluster's backups, on request. Never blocks. */
 final class BackupCalls {
@@ -22,17 +24,17 @@ final class BackupCalls {
     private final NodeId self;
     private final ClusterViews views;
     private final OperatorCommands commands;
-    private final ServerOrders orders;
+    private final Optional<BackupSchedule> schedule;
 
-    BackupCalls(NodeId self, ClusterViews views, OperatorCommands commands, ServerOrders orders) {
+    BackupCalls(NodeId self, ClusterViews views, OperatorCommands commands, Optional<BackupSchedule> schedule) {
         this.self = self;
         this.views = views;
         this.commands = commands;
-        this.orders = orders;
+        this.schedule = schedule;
     }
 
     CompletableFuture<GetBackupsReply> list() {
-        return orders.backups().thenApply(result -> {
+        return withSchedule(BackupSchedule::list).thenApply(result -> {
             if (result instanceof ActionResult.Failed<KnownBackups> failed) {
                 throw Refusals.refused(self + ": " + failed.reason());
             }
@@ -89,13 +91,20 @@ final class BackupCalls {
             RunBackupRequest request, String type, String requester, Consumer<String> phases) {
         if (request.getProve()) {
             commands.noteOrder("proves the newest backup", requester);
-            return orders.prove(phases);
+            return withSchedule(backups -> backups.prove(phases));
         }
         if (request.getCreateStanza()) {
             commands.noteOrder("creates the backup stanza if it is missing", requester);
-            return orders.createStanza(phases);
+            return withSchedule(backups -> backups.createStanza(phases));
         }
         commands.noteOrder("makes a backup", requester);
-        return orders.backUp(request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), phases);
+        return withSchedule(
+                backups -> backups.backUp(request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), phases));
+    }
+
+    private <T> CompletableFuture<ActionResult<T>> withSchedule(
+            Function<BackupSchedule, CompletableFuture<ActionResult<T>>> request) {
+        return schedule.map(request)
+                .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(Refusals.NO_SERVER)));
     }
 }

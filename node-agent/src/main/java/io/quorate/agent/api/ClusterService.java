@@ -1,11 +1,16 @@
 package io.quorate.agent.api;
 
 import io.grpc.stub.StreamObserver;
+import io.quorate.agent.backup.BackupSchedule;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.journal.Journal;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.StatusBoard;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.upgrade.ServerUpgrade;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.ClusterLog;
@@ -65,7 +70,10 @@ import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import io.quorate.proto.v1.VersionReply;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -92,6 +100,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     /**
      * @param journal told what operators had done
      * @param orders takes to the loop what is asked of this node's PostgreSQL
+     * @param upgrade empty on a witness
+     * @param backups empty on a witness
      * @param trials has the nodes' servers try settings
      * @param newcomers has what is told and given to nodes that join
      * @param statusInterval at which every agent reports: a node that missed three reports counts as not reachable
@@ -103,7 +113,9 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             Journal journal,
             RecoveryCalls recoveryCalls,
             CheckCalls checkCalls,
-            ServerOrders orders,
+            Function<ServerRequest, CompletableFuture<ActionResult<List<PendingRestart>>>> orders,
+            Optional<ServerUpgrade> upgrade,
+            Optional<BackupSchedule> backups,
             SettingsTrials trials,
             Newcomers newcomers,
             Duration statusInterval,
@@ -116,6 +128,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                 recoveryCalls,
                 checkCalls,
                 orders,
+                upgrade,
+                backups,
                 trials,
                 newcomers,
                 nanoTime,
@@ -129,7 +143,9 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             OperatorCommands commands,
             RecoveryCalls recoveryCalls,
             CheckCalls checkCalls,
-            ServerOrders orders,
+            Function<ServerRequest, CompletableFuture<ActionResult<List<PendingRestart>>>> orders,
+            Optional<ServerUpgrade> upgrade,
+            Optional<BackupSchedule> backups,
             SettingsTrials trials,
             Newcomers newcomers,
             LongSupplier nanoTime,
@@ -144,8 +160,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.memberCalls = new MemberCalls(identity, views, commands, newcomers);
         this.releaseCalls = new ReleaseCalls(views, commands);
         this.serverCalls = new ServerCalls(identity.node(), views, commands, orders);
-        this.upgradeCalls = new UpgradeCalls(identity.node(), views, commands, orders);
-        this.backupCalls = new BackupCalls(identity.node(), views, commands, orders);
+        this.upgradeCalls = new UpgradeCalls(identity.node(), views, commands, upgrade);
+        this.backupCalls = new BackupCalls(identity.node(), views, commands, backups);
         this.settingsCalls = new SettingsCalls(views, commands, trials);
         this.answers = new StatusAnswer(identity.cluster());
     }

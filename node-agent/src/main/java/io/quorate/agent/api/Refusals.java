@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The answers "no" and "not known" in gRPC's terms, as admin.proto promises them. */
 final class Refusals {
+    /** The reason that a witness gives for refusing a request that needs a server. */
+    static final String NO_SERVER = "there is no PostgreSQL here";
+
     /** Who coordinates: {@code name host:port}; empty when this node knows none. Its presence tells "ask there" from "refused". */
     static final Metadata.Key<String> COORDINATOR =
             Metadata.Key.of("quorate-coordinator", Metadata.ASCII_STRING_MARSHALLER);

@@ -19,15 +19,20 @@ import io.quorate.proto.v1.RestartServerReply;
 import io.quorate.proto.v1.RestartServerRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** What operators ask of this node's own PostgreSQL, whoever coordinates. Never blocks. */
 final class ServerCalls {
     private final NodeId self;
     private final ClusterViews views;
     private final OperatorCommands commands;
-    private final ServerOrders orders;
+    private final Function<ServerRequest, CompletableFuture<ActionResult<List<PendingRestart>>>> orders;
 
-    ServerCalls(NodeId self, ClusterViews views, OperatorCommands commands, ServerOrders orders) {
+    ServerCalls(
+            NodeId self,
+            ClusterViews views,
+            OperatorCommands commands,
+            Function<ServerRequest, CompletableFuture<ActionResult<List<PendingRestart>>>> orders) {
         this.self = self;
         this.views = views;
         this.commands = commands;
@@ -76,7 +81,7 @@ final class ServerCalls {
     }
 
     private CompletableFuture<List<PendingRestart>> done(ServerRequest order) {
-        return orders.give(order).thenApply(result -> {
+        return orders.apply(order).thenApply(result -> {
             if (result instanceof ActionResult.Failed<List<PendingRestart>> failed) {
                 throw Refusals.refused(self + ": " + failed.reason());
             }

@@ -1,5 +1,6 @@
 package io.quorate.agent.api;
 
+import io.quorate.agent.process.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -34,8 +35,7 @@ final class SharedLook<T> {
 
     private CompletableFuture<T> begin() {
         CompletableFuture<T> answer = new CompletableFuture<>();
-        Thread worker = new Thread(() -> run(answer), thread);
-        worker.setDaemon(true);
+        Thread worker = DaemonThreads.create(thread, () -> run(answer));
         worker.start();
         return answer;
     }

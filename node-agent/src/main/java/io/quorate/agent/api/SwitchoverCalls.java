@@ -9,6 +9,7 @@ import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SwitchoverPreflight;
 import io.quorate.agent.decision.operator.SwitchoverPromise;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
@@ -35,11 +36,7 @@ final class SwitchoverCalls implements AutoCloseable {
         this.commands = commands;
         this.nanoTime = nanoTime;
         this.timing = timing;
-        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread named = new Thread(task, "switchover-stream");
-            named.setDaemon(true);
-            return named;
-        });
+        this.thread = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("switchover-stream"));
     }
 
     void switchover(String to, boolean isDryRun, String requestedBy, StreamObserver<SwitchoverProgress> reply) {

@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.Findings;
 import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.upgrade.ReturnTarget;
+import io.quorate.agent.upgrade.ServerUpgrade;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.RetainedData;
@@ -24,13 +25,13 @@ final class UpgradeCalls {
     private final NodeId self;
     private final ClusterViews views;
     private final OperatorCommands commands;
-    private final ServerOrders orders;
+    private final Optional<ServerUpgrade> upgrade;
 
-    UpgradeCalls(NodeId self, ClusterViews views, OperatorCommands commands, ServerOrders orders) {
+    UpgradeCalls(NodeId self, ClusterViews views, OperatorCommands commands, Optional<ServerUpgrade> upgrade) {
         this.self = self;
         this.views = views;
         this.commands = commands;
-        this.orders = orders;
+        this.upgrade = upgrade;
     }
 
     void upgrade(UpgradeServerRequest request, StreamObserver<UpgradeProgress> reply) {
@@ -47,7 +48,9 @@ final class UpgradeCalls {
             if (!request.getDryRun()) {
                 commands.noteOrder(words(order), name);
             }
-            CompletableFuture<Void> unused = orders.upgrade(order, request.getDryRun(), name, caller::tell)
+            CompletableFuture<Void> unused = upgrade.map(
+                            server -> server.run(order, request.getDryRun(), name, caller::tell))
+                    .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(Refusals.NO_SERVER)))
                     .thenAccept(result -> {
                         if (!request.getDryRun() && result instanceof ActionResult.Done<Findings> done) {
                             done.value().warnings().stream()

@@ -3,6 +3,7 @@ package io.quorate.agent.backup;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.RepositoryReport;
+import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.BackupPlan;
 import io.quorate.agent.postgres.DumpPlan;
@@ -10,7 +11,11 @@ import io.quorate.agent.postgres.FailedVerification;
 import io.quorate.agent.postgres.KnownBackups;
 import io.quorate.agent.postgres.RepositoryHealth;
 import io.quorate.agent.postgres.local.ServerBackups;
+import io.quorate.agent.process.DaemonThreads;
+import io.quorate.agent.process.PeriodicTask;
+import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +26,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -28,17 +35,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Begins what is due on this node, and tells people how things stand. What is due is read off the repository and the dumps' directory, so the next
- * primary goes on. A look waits for neither of them.
+ * Starts this node's backups, verifications and dumps, by schedule and on request, and reports their state. The repository and the dump
+ * directory determine what is due, so the next primary continues the schedule. The periodic check waits for neither of them.
  */
-final class BackupSchedule implements AutoCloseable {
+public final class BackupSchedule implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupSchedule.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration QUESTION = Duration.ofMinutes(1);
     private static final Duration LONGEST_STALL = Duration.ofHours(2);
     private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final Duration AFTER_PROOF = Duration.ofMinutes(10);
 
+    private final NodeId self;
+    private final ClusterLog log;
+    private final StatusBoard board;
     private final ServerBackups server;
+    private final PeriodicTask task = PeriodicTask.of("backup-schedule", this::look, this::logFailure);
+    private final ExecutorService asker = Executors.newSingleThreadExecutor(DaemonThreads.named("backup-questions"));
     private final Chore backups;
     private final Chore proofs;
     private final DumpSchedule dumps;
@@ -51,8 +65,11 @@ final class BackupSchedule implements AutoCloseable {
     /** What was learnt under other ones counts no more. */
     private volatile String circumstances = "";
 
-    /** @param whenEnded is told when work has ended, on the thread of that */
-    BackupSchedule(ServerBackups server, Runnable whenEnded) {
+    private BackupSchedule(NodeId self, ClusterLog log, StatusBoard board, ServerBackups server) {
+        Runnable whenEnded = task::runSoon;
+        this.self = self;
+        this.log = log;
+        this.board = board;
         this.server = server;
         this.repository = new RepositoryMonitor(server, whenEnded);
         this.failures = new FailedVerifications(server);
@@ -63,8 +80,37 @@ final class BackupSchedule implements AutoCloseable {
         this.dumps = new DumpSchedule(server, whenEnded);
     }
 
+    public static BackupSchedule start(NodeId self, ClusterLog log, StatusBoard board, ServerBackups server) {
+        BackupSchedule schedule = new BackupSchedule(self, log, board, server);
+        schedule.tidy();
+        schedule.announce(schedule.plan(BackupPlan::of).isPresent());
+        schedule.task.start(INTERVAL, INTERVAL);
+        return schedule;
+    }
+
+    private void logFailure(Exception failure) {
+        // The data directory is out of its place during a restore or an upgrade.
+        String lastFailure = failure.toString();
+        LOG.atInfo().addKeyValue("node", self).log("backups cannot be looked after now: {}", lastFailure);
+    }
+
+    private Duties duties() {
+        return new Duties(self, log.applied().state(), board.all());
+    }
+
+    /** A plan that another release has recorded, and this one does not understand, is none. */
+    private <T> Optional<T> plan(Function<Map<String, String>, Optional<T>> reader) {
+        try {
+            return reader.apply(
+                    log.applied().state().postgresSettings().settings().parameters());
+        } catch (IllegalArgumentException unknown) {
+            LOG.atDebug().setCause(unknown).log("a plan is passed over");
+            return Optional.empty();
+        }
+    }
+
     /** Ends what the proof of an earlier agent has left running. Never blocks. */
-    void tidy() {
+    private void tidy() {
         try {
             server.removeLeftoverListings();
         } catch (IOException e) {
@@ -79,7 +125,7 @@ final class BackupSchedule implements AutoCloseable {
     }
 
     /** Reports that backups are configured before anything else is known, so that a restart of all agents does not read as "no backups". */
-    void announce(boolean areWanted) {
+    private void announce(boolean areWanted) {
         server.report(
                 new BackupReport(
                         areWanted,
@@ -94,7 +140,11 @@ final class BackupSchedule implements AutoCloseable {
     }
 
     /** On one thread. */
-    void look(Duties duties, Optional<BackupPlan> plan, Optional<DumpPlan> ofDumps, Instant now) throws IOException {
+    private void look() throws IOException {
+        Duties duties = duties();
+        Optional<BackupPlan> plan = plan(BackupPlan::of);
+        Optional<DumpPlan> ofDumps = plan(DumpPlan::of);
+        Instant now = Instant.now();
         notice(duties);
         ZoneId zone = ZoneId.systemDefault();
         repository.check(duties, plan, circumstances);
@@ -202,24 +252,54 @@ final class BackupSchedule implements AutoCloseable {
                 notes);
     }
 
-    /** @param type full, diff or incr; empty for the one that is due, if any */
-    CompletableFuture<ActionResult<String>> backUp(
-            Duties duties, BackupPlan plan, Optional<String> type, Consumer<String> phases) {
-        return backups.order(keeping(duties, plan, type), phases);
+    /** What the repository has, as this node sees it. */
+    public CompletableFuture<ActionResult<KnownBackups>> list() {
+        return withPlan(plan -> CompletableFuture.supplyAsync(() -> list(plan), asker));
     }
 
-    CompletableFuture<ActionResult<String>> createStanza(BackupPlan plan, Consumer<String> phases) {
-        return backups.order(
+    private ActionResult<KnownBackups> list(BackupPlan plan) {
+        try {
+            return ActionResult.done(server.list(plan, QUESTION));
+        } catch (IOException e) {
+            return ActionResult.failed(String.valueOf(e.getMessage()));
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+            return ActionResult.failed("the agent leaves");
+        }
+    }
+
+    /**
+     * Makes a backup now.
+     *
+     * @param type full, diff or incr; empty for the one that is due, if any
+     * @param phases is told how far it is
+     */
+    public CompletableFuture<ActionResult<String>> backUp(Optional<String> type, Consumer<String> phases) {
+        return withPlan(plan -> backups.order(keeping(duties(), plan, type), phases));
+    }
+
+    /** Creates the stanza if it does not exist. */
+    public CompletableFuture<ActionResult<String>> createStanza(Consumer<String> phases) {
+        return withPlan(plan -> backups.order(
                 unused -> {
                     String done = server.createStanza(plan, LONGEST_STALL);
                     repository.inspectSoon();
                     return Optional.of(done);
                 },
-                phases);
+                phases));
     }
 
-    CompletableFuture<ActionResult<String>> prove(BackupPlan plan, Consumer<String> phases) {
-        return proofs.order(proving(plan), phases);
+    /** Restores the newest one for a trial. */
+    public CompletableFuture<ActionResult<String>> prove(Consumer<String> phases) {
+        return withPlan(plan -> proofs.order(proving(plan), phases));
+    }
+
+    private <T> CompletableFuture<ActionResult<T>> withPlan(
+            Function<BackupPlan, CompletableFuture<ActionResult<T>>> work) {
+        return plan(BackupPlan::of)
+                .map(work)
+                .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(
+                        "this cluster has no backups: 'clusterctl backup setup' names a repository")));
     }
 
     private Chore.Work keeping(Duties duties, BackupPlan plan, Optional<String> type) {
@@ -254,6 +334,8 @@ final class BackupSchedule implements AutoCloseable {
 
     @Override
     public void close() {
+        task.close();
+        asker.shutdownNow();
         Stream.of(backups, proofs).forEach(Chore::close);
         dumps.close();
         repository.close();

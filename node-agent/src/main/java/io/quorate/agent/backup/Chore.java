@@ -1,6 +1,7 @@
 package io.quorate.agent.backup;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.process.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
@@ -8,7 +9,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -55,15 +55,7 @@ final class Chore implements AutoCloseable {
         this.patience = patience;
         this.nanoTime = nanoTime;
         this.whenEnded = whenEnded;
-        this.thread = Executors.newSingleThreadExecutor(daemons(name));
-    }
-
-    static ThreadFactory daemons(String name) {
-        return task -> {
-            Thread named = new Thread(task, name);
-            named.setDaemon(true);
-            return named;
-        };
+        this.thread = Executors.newSingleThreadExecutor(DaemonThreads.named(name));
     }
 
     /** For the schedule. Returns whether it is begun: not while other work is, nor soon after a failure. */

@@ -1,5 +1,5 @@
 /**
- * When backups, proofs and dumps are made, by which node, and what people are told of them. Begin with {@code BackupKeeper}. What they consist of is in
+ * When backups, proofs and dumps are made, by which node, and what people are told of them. Begin with {@code BackupSchedule}. What they consist of is in
  * {@code postgres.restore}.
  */
 @NullMarked

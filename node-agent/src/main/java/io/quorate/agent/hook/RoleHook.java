@@ -3,6 +3,7 @@ package io.quorate.agent.hook;
 import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.agent.process.NormalPriority;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
@@ -35,7 +36,7 @@ public final class RoleHook implements AutoCloseable {
     private final String cluster;
     private final NodeId node;
     private final Journal journal;
-    private final Thread thread = new Thread(this::work, "role-hook");
+    private final Thread thread = DaemonThreads.create("role-hook", this::work);
     private Standing wanted = new Standing(HookRole.UNKNOWN, Epoch.NONE);
     private Standing told = wanted;
     private boolean isStopped;
@@ -54,7 +55,6 @@ public final class RoleHook implements AutoCloseable {
      */
     public static RoleHook start(Path program, Duration timeout, String cluster, NodeId node, Journal journal) {
         RoleHook hook = new RoleHook(program, timeout, cluster, node, journal);
-        hook.thread.setDaemon(true);
         hook.thread.start();
         return hook;
     }

@@ -9,6 +9,7 @@ import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.quorate.agent.api.ListenException;
+import io.quorate.agent.process.DaemonThreads;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
@@ -57,7 +58,7 @@ public final class HttpServer implements AutoCloseable {
     }
 
     static HttpServer start(InetSocketAddress address, String setting, Connections connections) throws ListenException {
-        NioEventLoopGroup thread = new NioEventLoopGroup(1, HttpServer::named);
+        NioEventLoopGroup thread = new NioEventLoopGroup(1, DaemonThreads.named("http"));
         // What is read and written is little and short-lived: a pool would hold megabytes for it.
         ChannelFuture bound = new ServerBootstrap()
                 .group(thread)
@@ -106,11 +107,5 @@ public final class HttpServer implements AutoCloseable {
     @SuppressWarnings("FutureReturnValueIgnored") // Who wants to know asks the group itself.
     private static void end(NioEventLoopGroup thread) {
         thread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-    }
-
-    private static Thread named(Runnable work) {
-        Thread thread = new Thread(work, "http");
-        thread.setDaemon(true);
-        return thread;
     }
 }

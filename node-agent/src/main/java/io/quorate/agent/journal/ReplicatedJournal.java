@@ -1,5 +1,6 @@
 package io.quorate.agent.journal;
 
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.consensus.command.ClusterCommand.RecordDecisions;
 import io.quorate.consensus.command.DecisionBatch;
 import io.quorate.consensus.log.ClusterLog;
@@ -37,7 +38,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
     private final Proposals proposals;
     private final InstantSource wallClock;
     private final Deque<LoggedDecision> waiting = new ArrayDeque<>();
-    private final Thread thread = new Thread(this::run, "journal");
+    private final Thread thread = DaemonThreads.create("journal", this::run);
     private boolean isClosing;
     private long dropped;
 
@@ -51,7 +52,6 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
     /** @param wallClock for people: when something was decided */
     public static ReplicatedJournal start(NodeId self, ClusterLog log, Proposals proposals, InstantSource wallClock) {
         ReplicatedJournal journal = new ReplicatedJournal(self, log, proposals, wallClock);
-        journal.thread.setDaemon(true);
         journal.thread.start();
         return journal;
     }

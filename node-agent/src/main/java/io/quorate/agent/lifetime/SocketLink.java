@@ -1,5 +1,6 @@
 package io.quorate.agent.lifetime;
 
+import io.quorate.agent.process.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ public final class SocketLink implements AutoCloseable {
 
     private final Path socket;
     private final Path link;
-    private final Thread thread = new Thread(this::keep, "socket-link");
+    private final Thread thread = DaemonThreads.create("socket-link", this::keep);
     private boolean isFailureTold;
 
     SocketLink(Path socket, Path directory) {
@@ -35,7 +36,6 @@ public final class SocketLink implements AutoCloseable {
             return Optional.empty();
         }
         SocketLink started = new SocketLink(socket, Path.of(directory));
-        started.thread.setDaemon(true);
         started.thread.start();
         return Optional.of(started);
     }

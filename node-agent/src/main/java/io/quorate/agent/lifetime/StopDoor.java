@@ -1,6 +1,7 @@
 package io.quorate.agent.lifetime;
 
 import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.process.DaemonThreads;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -55,8 +56,7 @@ public final class StopDoor implements AutoCloseable {
         try {
             socket.bind(UnixDomainSocketAddress.of(path));
             StopDoor door = new StopDoor(path, socket, asked);
-            Thread thread = new Thread(door::serve, "stop-door");
-            thread.setDaemon(true);
+            Thread thread = DaemonThreads.create("stop-door", door::serve);
             thread.start();
             return door;
         } catch (IOException e) {

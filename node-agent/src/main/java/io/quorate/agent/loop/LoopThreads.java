@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.process.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -38,11 +39,7 @@ public interface LoopThreads {
     final class Real implements LoopThreads {
         @Override
         public ExecutorService single(String name) {
-            return Executors.newSingleThreadExecutor(task -> {
-                Thread worker = new Thread(task, name);
-                worker.setDaemon(true);
-                return worker;
-            });
+            return Executors.newSingleThreadExecutor(DaemonThreads.named(name));
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.quorate.agent.loop;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.agent.process.ServerProcesses;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -43,8 +44,7 @@ final class ServerWatch implements AutoCloseable {
         this.processes = processes;
         this.moment = moment;
         this.listener = listener;
-        this.thread = new Thread(this::run, "server-watch");
-        this.thread.setDaemon(true);
+        this.thread = DaemonThreads.create("server-watch", this::run);
     }
 
     void start() {

@@ -1,5 +1,6 @@
 package io.quorate.agent.page;
 
+import io.quorate.agent.process.DaemonThreads;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -19,7 +20,7 @@ final class Chronicle implements AutoCloseable {
 
     private final Supplier<Sight> sights;
     private final LongSupplier uptime;
-    private final Thread thread = new Thread(this::run, "page-chronicle");
+    private final Thread thread = DaemonThreads.create("page-chronicle", this::run);
     private long lastLook = -LOOK_MS;
     private boolean isFailing;
 
@@ -30,7 +31,6 @@ final class Chronicle implements AutoCloseable {
     }
 
     void start() {
-        thread.setDaemon(true);
         thread.start();
     }
 

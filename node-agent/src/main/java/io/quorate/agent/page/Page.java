@@ -3,6 +3,7 @@ package io.quorate.agent.page;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.api.ApiIdentity;
 import io.quorate.agent.http.Site;
+import io.quorate.agent.process.DaemonThreads;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -41,7 +42,12 @@ public final class Page implements Site, AutoCloseable {
     private final String run = Long.toHexString(ThreadLocalRandom.current().nextLong());
 
     private final ThreadPoolExecutor thread = new ThreadPoolExecutor(
-            0, 1, IDLE.toSeconds(), TimeUnit.SECONDS, new ArrayBlockingQueue<>(MOST_WAITING), Page::named);
+            0,
+            1,
+            IDLE.toSeconds(),
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(MOST_WAITING),
+            DaemonThreads.named("page"));
     private final Map<String, Shared> shared = new HashMap<>();
 
     private Page(ApiIdentity identity, Supplier<Sight> sights, LongSupplier nanoTime) {
@@ -137,12 +143,6 @@ public final class Page implements Site, AutoCloseable {
 
     private static Sheet sentence(int code, String text) {
         return new Sheet(code, Map.of("content-type", "text/plain; charset=utf-8"), text + "\n");
-    }
-
-    private static Thread named(Runnable work) {
-        Thread named = new Thread(work, "page");
-        named.setDaemon(true);
-        return named;
     }
 
     /** Idempotent; waits for nobody. */

@@ -1,5 +1,6 @@
 package io.quorate.agent.peer;
 
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;
@@ -42,11 +43,7 @@ public final class ProposalRouter implements Proposals, AutoCloseable {
         this.self = self;
         this.log = log;
         this.leaderCalls = new LeaderCalls(self, channels, group);
-        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread named = new Thread(task, "proposal-router");
-            named.setDaemon(true);
-            return named;
-        });
+        this.thread = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("proposal-router"));
         log.subscribe(change -> run(this::tryWaiting));
     }
 

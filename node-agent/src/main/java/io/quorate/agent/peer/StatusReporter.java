@@ -2,6 +2,7 @@ package io.quorate.agent.peer;
 
 import io.grpc.ManagedChannel;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.ReportRequest;
@@ -11,10 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -36,7 +33,7 @@ public final class StatusReporter implements AutoCloseable {
     private final PeerChannels channels;
     private final Supplier<Optional<NodeStatus>> ownStatus;
     private final GroupWatch group;
-    private final ScheduledExecutorService thread;
+    private final PeriodicTask task = PeriodicTask.of("status-reporter", this::report, StatusReporter::logFailure);
     private final Map<NodeId, String> troubles = new ConcurrentSkipListMap<>();
     private final AtomicBoolean isReportAsked = new AtomicBoolean();
     private final Map<NodeId, PeerLine> lines = new HashMap<>();
@@ -52,43 +49,36 @@ public final class StatusReporter implements AutoCloseable {
         this.group = group;
         this.channels = channels;
         this.ownStatus = ownStatus;
-        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread named = new Thread(task, "status-reporter");
-            named.setDaemon(true);
-            return named;
-        });
     }
 
     /** Begins to report, now and then at the interval. Call once. */
     public void start(Duration interval) {
-        ScheduledFuture<?> unused =
-                thread.scheduleWithFixedDelay(this::report, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+        task.start(Duration.ZERO, interval);
     }
 
     /** Reports at once. Cheap; several calls before it happens are one. From any thread. */
     public void reportNow() {
         if (isReportAsked.compareAndSet(false, true)) {
-            run(this::report);
+            task.runSoon();
         }
     }
 
     /** Stops reporting. Idempotent; does not wait for calls under way. */
     @Override
     public void close() {
-        thread.shutdownNow();
+        task.close();
     }
 
-    /** The outermost frame of the thread: an exception would silently end the schedule. */
     private void report() {
         isReportAsked.set(false);
-        try {
-            ownStatus.get().ifPresent(status -> send(status.withSequence(++sequence)));
-        } catch (RuntimeException e) {
-            LOG.atError()
-                    .setCause(e)
-                    .addKeyValue("operation", "report status")
-                    .log("this node's status could not be sent; the next attempt follows");
-        }
+        ownStatus.get().ifPresent(status -> send(status.withSequence(++sequence)));
+    }
+
+    private static void logFailure(Exception e) {
+        LOG.atError()
+                .setCause(e)
+                .addKeyValue("operation", "report status")
+                .log("this node's status could not be sent; the next attempt follows");
     }
 
     /** Why other agents cannot be talked to, as far as a person has to help. From any thread. */
@@ -121,12 +111,8 @@ public final class StatusReporter implements AutoCloseable {
                 .forEach(node -> lines.computeIfAbsent(node, PeerLine::new).offer(request));
     }
 
-    private void run(Runnable task) {
-        try {
-            thread.execute(task);
-        } catch (RejectedExecutionException e) {
-            LOG.atTrace().setCause(e).log("closed: nothing is reported any more");
-        }
+    private void run(Runnable action) {
+        boolean unused = task.execute(action);
     }
 
     /** The reports to one node. Used on the reporter's thread only. */

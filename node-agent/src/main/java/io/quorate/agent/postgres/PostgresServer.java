@@ -35,11 +35,6 @@ public interface PostgresServer {
      */
     default void belongTo(ClusterState state) {}
 
-    /** What takes its data to another major release; empty where there is none. */
-    default Optional<MajorUpgrade> upgrade() {
-        return Optional.empty();
-    }
-
     /** What eager failover needs; empty where there is no server. */
     default Optional<DoubtSteps> doubtSteps() {
         return Optional.empty();

@@ -15,8 +15,7 @@ final class OutputTail {
     private OutputTail(InputStream stream, int limit, String program, OutputLines lines) {
         this.kept = new byte[limit];
         this.lines = lines;
-        this.reader = new Thread(() -> drain(stream), "output-of-" + program);
-        reader.setDaemon(true);
+        this.reader = DaemonThreads.create("output-of-" + program, () -> drain(stream));
     }
 
     /** @param lines is told every line, on the reading thread */

@@ -1,5 +1,6 @@
 package io.quorate.agent.release;
 
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterRelease;
@@ -8,10 +9,6 @@ import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -34,11 +31,7 @@ public final class ReleaseWatch implements AutoCloseable {
     private final ReleaseFile file;
     private final Runnable leave;
     private final LongSupplier nanoTime;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread watch = new Thread(task, "release");
-        watch.setDaemon(true);
-        return watch;
-    });
+    private final PeriodicTask task = PeriodicTask.of("release", this::look, ReleaseWatch::logFailure);
     private Optional<Long> since = Optional.empty();
 
     ReleaseWatch(NodeId self, Supplier<AppliedState> log, ReleaseFile file, Runnable leave, LongSupplier nanoTime) {
@@ -52,18 +45,12 @@ public final class ReleaseWatch implements AutoCloseable {
     /** @param leave ends the agent, and leaves PostgreSQL as it is; may be called again */
     public static ReleaseWatch start(NodeId self, ClusterLog log, ReleaseFile file, Runnable leave) {
         ReleaseWatch watch = new ReleaseWatch(self, log::applied, file, leave, System::nanoTime);
-        ScheduledFuture<?> unused = watch.thread.scheduleWithFixedDelay(
-                watch::run, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        watch.task.start(INTERVAL, INTERVAL);
         return watch;
     }
 
-    /** The outermost frame of the thread: an exception would silently end the schedule. */
-    private void run() {
-        try {
-            look();
-        } catch (IOException | RuntimeException e) {
-            LOG.atError().setCause(e).log("the end of the cluster could not be written down; the next attempt follows");
-        }
+    private static void logFailure(Exception e) {
+        LOG.atError().setCause(e).log("the end of the cluster could not be written down; the next attempt follows");
     }
 
     synchronized void look() throws IOException {
@@ -97,7 +84,7 @@ public final class ReleaseWatch implements AutoCloseable {
     /** An agent that is stopped right after the end has to know of it, too. */
     @Override
     public void close() throws IOException {
-        thread.shutdownNow();
+        task.close();
         writeDown();
     }
 }

@@ -8,6 +8,7 @@ import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.local.AdoptedServer;
 import io.quorate.agent.postgres.local.AdoptedSettings;
 import io.quorate.agent.postgres.local.NodeSettings;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.ProposalOutcome;
@@ -20,10 +21,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,12 +40,7 @@ public final class AdoptionKeeper implements AutoCloseable {
     private final StatusBoard board;
     private final Journal journal;
     private final Optional<AdoptedServer> server;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread keeper = new Thread(task, "adoption");
-        keeper.setDaemon(true);
-        return keeper;
-    });
-    private volatile String lastFailure = "";
+    private final PeriodicTask task = PeriodicTask.of("adoption", this::lookAtServer, this::logFailure);
     private Optional<Note> untold = Optional.empty();
 
     AdoptionKeeper(
@@ -75,15 +67,16 @@ public final class AdoptionKeeper implements AutoCloseable {
             Journal journal,
             Optional<AdoptedServer> server) {
         AdoptionKeeper keeper = new AdoptionKeeper(self, log, proposals, board, journal, server);
-        server.ifPresent(adopted -> {
-            ScheduledFuture<?> unused = keeper.thread.scheduleWithFixedDelay(
-                    () -> keeper.run(adopted), 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        });
+        if (server.isPresent()) {
+            keeper.task.start(Duration.ZERO, INTERVAL);
+        }
         return keeper;
     }
 
     /** Why this node's data must not found the cluster yet. */
     public Optional<String> obstacle() {
+        String lastFailure =
+                task.lastFailure().map(failure -> ": " + failure.getMessage()).orElse("");
         return areSettingsAwaited(log.applied().state())
                 ? Optional.of("the settings of its server have to be recorded for all nodes first" + lastFailure)
                 : Optional.empty();
@@ -106,13 +99,13 @@ public final class AdoptionKeeper implements AutoCloseable {
         return "adoption of " + self;
     }
 
-    void run(AdoptedServer adopted) {
-        try {
-            look(adopted);
-            lastFailure = "";
-        } catch (IOException | RuntimeException e) {
-            tell(e);
-        }
+    /** Performs one run of the background task on the calling thread, for tests. */
+    void runOnce() {
+        task.runOnce();
+    }
+
+    private void lookAtServer() throws IOException {
+        look(server.orElseThrow());
     }
 
     void look(AdoptedServer adopted) throws IOException {
@@ -164,7 +157,7 @@ public final class AdoptionKeeper implements AutoCloseable {
     /** Before that the data may still come. */
     private void endOnceFounded(ClusterState state) {
         if (state.systemIdentifier().isPresent()) {
-            thread.shutdown();
+            task.stopAfterCurrentRun();
         }
     }
 
@@ -219,20 +212,15 @@ public final class AdoptionKeeper implements AutoCloseable {
         return outcome.isApplied();
     }
 
-    /** What fails again and again is told once. */
-    private void tell(Exception failure) {
-        String words = ": " + failure.getMessage();
-        if (!words.equals(lastFailure)) {
-            lastFailure = words;
-            LOG.atWarn()
-                    .addKeyValue("node", self)
-                    .setCause(failure)
-                    .log("what the server had before Quorate cannot be recorded");
-        }
+    private void logFailure(Exception failure) {
+        LOG.atWarn()
+                .addKeyValue("node", self)
+                .setCause(failure)
+                .log("what the server had before Quorate cannot be recorded");
     }
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        task.close();
     }
 }

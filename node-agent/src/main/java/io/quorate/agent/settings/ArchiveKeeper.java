@@ -7,6 +7,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ArchiveReports;
 import io.quorate.agent.postgres.local.ServerArchive;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -17,10 +18,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,56 +47,50 @@ public final class ArchiveKeeper implements AutoCloseable {
     private final ClusterLog log;
     private final StatusBoard board;
     private final Journal journal;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread keeper = new Thread(task, "archive");
-        keeper.setDaemon(true);
-        return keeper;
-    });
-    private String lastFailure = "";
+    private final Optional<ServerArchive> serverArchive;
+    private final PeriodicTask task = PeriodicTask.conditional("archive", this::look, this::logFailure);
     private Optional<Promotion> lookedAt = Optional.empty();
     private long promotedAtNanos;
     private long lookedAtNanos;
 
-    private ArchiveKeeper(NodeId self, ClusterLog log, StatusBoard board, Journal journal) {
+    private ArchiveKeeper(
+            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerArchive> archive) {
         this.self = self;
         this.log = log;
         this.board = board;
         this.journal = journal;
+        this.serverArchive = archive;
     }
 
     /** @param archive empty on a witness */
     public static ArchiveKeeper start(
             NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerArchive> archive) {
-        ArchiveKeeper keeper = new ArchiveKeeper(self, log, board, journal);
-        archive.ifPresent(fed -> {
-            ScheduledFuture<?> unused = keeper.thread.scheduleWithFixedDelay(
-                    () -> keeper.look(fed), INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        });
+        ArchiveKeeper keeper = new ArchiveKeeper(self, log, board, journal, archive);
+        if (archive.isPresent()) {
+            keeper.task.start(INTERVAL, INTERVAL);
+        }
         return keeper;
     }
 
-    private void look(ServerArchive archive) {
+    private boolean look() throws IOException {
+        ServerArchive archive = serverArchive.orElseThrow();
         ClusterState state = log.applied().state();
         Optional<NodeId> primary = state.primary().map(Promotion::holder);
-        try {
-            archive.refreshMark();
-            if (primary.isEmpty() || state.isInMaintenance(self)) {
-                return;
-            }
-            if (primary.get().equals(self)) {
-                if (!isDue(state, archive)) {
-                    return;
-                }
-                for (String event : archive.look(state.history(), reports(state), LIMIT)) {
-                    journal.note(Note.of(state.lastEpoch(), event));
-                }
-            } else {
-                follow(state.primary().orElseThrow(), archive);
-            }
-            lastFailure = "";
-        } catch (IOException | RuntimeException e) {
-            tell(e);
+        archive.refreshMark();
+        if (primary.isEmpty() || state.isInMaintenance(self)) {
+            return false;
         }
+        if (primary.get().equals(self)) {
+            if (!isDue(state, archive)) {
+                return false;
+            }
+            for (String event : archive.look(state.history(), reports(state), LIMIT)) {
+                journal.note(Note.of(state.lastEpoch(), event));
+            }
+        } else {
+            follow(state.primary().orElseThrow(), archive);
+        }
+        return true;
     }
 
     /** Until a new primary has archived what it inherited, it reports an old mark. That must not replace the later one of the previous primary. */
@@ -151,17 +142,12 @@ public final class ArchiveKeeper implements AutoCloseable {
         return System.nanoTime() - startNanos < span.toNanos();
     }
 
-    /** What fails again and again is told once. */
-    private void tell(Exception failure) {
-        String words = String.valueOf(failure.getMessage());
-        if (!words.equals(lastFailure)) {
-            lastFailure = words;
-            LOG.atWarn().addKeyValue("node", self).setCause(failure).log("the WAL archive cannot be looked after");
-        }
+    private void logFailure(Exception failure) {
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("the WAL archive cannot be looked after");
     }
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        task.close();
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.agent.settings;
 import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.postgres.local.ServerUpkeep;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
@@ -12,11 +13,6 @@ import io.quorate.consensus.model.Promotion;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,42 +31,33 @@ public final class ServerKeeper implements AutoCloseable {
     private final NodeId self;
     private final ClusterLog log;
     private final Journal journal;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread keeper = new Thread(task, "upkeep");
-        keeper.setDaemon(true);
-        return keeper;
-    });
+    private final Optional<ServerUpkeep> upkeep;
+    private final PeriodicTask task = PeriodicTask.conditional("upkeep", this::look, this::logFailure);
     private volatile Epoch primaryIn = Epoch.NONE;
-    private String lastFailure = "";
 
-    private ServerKeeper(NodeId self, ClusterLog log, Journal journal) {
+    private ServerKeeper(NodeId self, ClusterLog log, Journal journal, Optional<ServerUpkeep> upkeep) {
         this.self = self;
         this.log = log;
         this.journal = journal;
+        this.upkeep = upkeep;
     }
 
     /** @param upkeep empty on a witness */
     public static ServerKeeper start(NodeId self, ClusterLog log, Journal journal, Optional<ServerUpkeep> upkeep) {
-        ServerKeeper keeper = new ServerKeeper(self, log, journal);
-        upkeep.ifPresent(server -> {
-            log.subscribe(applied -> keeper.notice(applied, server));
-            ScheduledFuture<?> unused = keeper.thread.scheduleWithFixedDelay(
-                    () -> keeper.look(server), 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        });
+        ServerKeeper keeper = new ServerKeeper(self, log, journal, upkeep);
+        if (upkeep.isPresent()) {
+            log.subscribe(keeper::notice);
+            keeper.task.start(Duration.ZERO, INTERVAL);
+        }
         return keeper;
     }
 
-    private void notice(AppliedState applied, ServerUpkeep server) {
+    private void notice(AppliedState applied) {
         Epoch epoch = promotion(applied.state()).map(Promotion::epoch).orElse(Epoch.NONE);
         boolean isNew = !epoch.equals(primaryIn);
         primaryIn = epoch;
         if (isNew && !epoch.equals(Epoch.NONE)) {
-            try {
-                ScheduledFuture<?> unused =
-                        thread.schedule(() -> look(server), AFTER_PROMOTION.toMillis(), TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException closed) {
-                LOG.atDebug().log("the server is not looked after any more");
-            }
+            task.runAfter(AFTER_PROMOTION);
         }
     }
 
@@ -79,34 +66,24 @@ public final class ServerKeeper implements AutoCloseable {
         return state.primary().filter(promotion -> promotion.holder().equals(self));
     }
 
-    private void look(ServerUpkeep server) {
+    private boolean look() throws IOException, InterruptedException {
         ClusterState state = log.applied().state();
         if (!state.isFounded() || state.isInMaintenance(self)) {
-            return;
+            return false;
         }
-        try {
-            for (String event : server.look(promotion(state).isPresent(), LIMIT)) {
-                journal.note(Note.of(state.lastEpoch(), event));
-            }
-            lastFailure = "";
-        } catch (IOException | RuntimeException e) {
-            tell(e);
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
+        ServerUpkeep server = upkeep.orElseThrow();
+        for (String event : server.look(promotion(state).isPresent(), LIMIT)) {
+            journal.note(Note.of(state.lastEpoch(), event));
         }
+        return true;
     }
 
-    /** What fails again and again is told once. */
-    private void tell(Exception failure) {
-        String words = String.valueOf(failure.getMessage());
-        if (!words.equals(lastFailure)) {
-            lastFailure = words;
-            LOG.atWarn().addKeyValue("node", self).setCause(failure).log("PostgreSQL cannot be looked after");
-        }
+    private void logFailure(Exception failure) {
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("PostgreSQL cannot be looked after");
     }
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        task.close();
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.agent.settings;
 import io.quorate.agent.api.SettingsTrials;
 import io.quorate.agent.peer.PeerChannels;
 import io.quorate.agent.postgres.local.NodeSettings;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.SettingsCodec;
 import io.quorate.consensus.log.AppliedState;
@@ -18,10 +19,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,15 +40,10 @@ public final class SettingsKeeper implements AutoCloseable {
     private final NodeId self;
     private final ClusterLog log;
     private final Optional<NodeSettings> settings;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread keeper = new Thread(task, "settings");
-        keeper.setDaemon(true);
-        return keeper;
-    });
+    private final PeriodicTask task = PeriodicTask.conditional("settings", this::look, this::logFailure);
     private final RestartTurn turn;
     private volatile SettingsVersion noticed = SettingsVersion.NONE;
     private int looksAtOlder;
-    private String lastFailure = "";
 
     private SettingsKeeper(NodeId self, ClusterLog log, Optional<NodeSettings> settings) {
         this.self = self;
@@ -66,8 +58,7 @@ public final class SettingsKeeper implements AutoCloseable {
         if (settings.isPresent()) {
             log.subscribe(keeper::notice);
             keeper.notice(log.applied());
-            ScheduledFuture<?> unused =
-                    keeper.thread.scheduleWithFixedDelay(keeper::look, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            keeper.task.start(Duration.ZERO, INTERVAL);
         }
         return keeper;
     }
@@ -81,23 +72,18 @@ public final class SettingsKeeper implements AutoCloseable {
         if (!version.equals(noticed)) {
             noticed = version;
             settings.ifPresent(target -> target.recorded(version));
-            boolean unused = execute(this::look);
+            task.runSoon();
         }
     }
 
-    private void look() {
+    private boolean look() throws IOException, InterruptedException {
         ClusterState state = log.applied().state();
-        if (state.isFounded() && settings.isPresent() && !state.isInMaintenance(self)) {
-            try {
-                endStarved(settings.get(), state);
-                apply(settings.get(), state.postgresSettings());
-                lastFailure = "";
-            } catch (IOException | RuntimeException e) {
-                tell(e);
-            } catch (InterruptedException closed) {
-                Thread.currentThread().interrupt();
-            }
+        if (!state.isFounded() || settings.isEmpty() || state.isInMaintenance(self)) {
+            return false;
         }
+        endStarved(settings.get(), state);
+        apply(settings.get(), state.postgresSettings());
+        return true;
     }
 
     /** The rules start it again. */
@@ -119,22 +105,14 @@ public final class SettingsKeeper implements AutoCloseable {
         }
     }
 
-    /** What fails again and again is told once. */
-    private void tell(Exception failure) {
-        String words = String.valueOf(failure.getMessage());
-        if (!words.equals(lastFailure)) {
-            lastFailure = words;
-            LOG.atWarn()
-                    .addKeyValue("node", self)
-                    .setCause(failure)
-                    .log("PostgreSQL's settings cannot be looked after");
-        }
+    private void logFailure(Exception failure) {
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("PostgreSQL's settings cannot be looked after");
     }
 
     /** Fails when the server cannot be asked, or this is closed. */
     CompletableFuture<TrySettingsReply> tryHere(TrySettingsRequest request) {
         CompletableFuture<TrySettingsReply> answer = new CompletableFuture<>();
-        boolean isTaken = execute(() -> {
+        boolean isTaken = task.execute(() -> {
             try {
                 PostgresSettings proposed = SettingsCodec.settings(
                         request.getParametersList(),
@@ -159,19 +137,8 @@ public final class SettingsKeeper implements AutoCloseable {
         return answer.orTimeout(LONGEST_TRIAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** False when this is closed. */
-    private boolean execute(Runnable task) {
-        try {
-            thread.execute(task);
-            return true;
-        } catch (RejectedExecutionException closed) {
-            LOG.atDebug().log("settings are not looked after any more");
-            return false;
-        }
-    }
-
     @Override
     public void close() {
-        thread.shutdownNow();
+        task.close();
     }
 }

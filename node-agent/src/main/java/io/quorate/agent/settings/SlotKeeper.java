@@ -5,16 +5,13 @@ import io.quorate.agent.journal.Note;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.local.NodeSettings;
+import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,41 +25,35 @@ public final class SlotKeeper implements AutoCloseable {
     private final ClusterLog log;
     private final StatusBoard board;
     private final Journal journal;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread keeper = new Thread(task, "slots");
-        keeper.setDaemon(true);
-        return keeper;
-    });
-    private String lastFailure = "";
+    private final Optional<NodeSettings> settings;
+    private final PeriodicTask task = PeriodicTask.conditional("slots", this::look, this::logFailure);
 
-    private SlotKeeper(NodeId self, ClusterLog log, StatusBoard board, Journal journal) {
+    private SlotKeeper(
+            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<NodeSettings> settings) {
         this.board = board;
         this.self = self;
         this.log = log;
         this.journal = journal;
+        this.settings = settings;
     }
 
     /** @param settings empty on a witness */
     public static SlotKeeper start(
             NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<NodeSettings> settings) {
-        SlotKeeper keeper = new SlotKeeper(self, log, board, journal);
-        settings.ifPresent(server -> {
-            ScheduledFuture<?> unused = keeper.thread.scheduleWithFixedDelay(
-                    () -> keeper.look(server), 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        });
+        SlotKeeper keeper = new SlotKeeper(self, log, board, journal, settings);
+        if (settings.isPresent()) {
+            keeper.task.start(Duration.ZERO, INTERVAL);
+        }
         return keeper;
     }
 
-    private void look(NodeSettings server) {
+    private boolean look() throws IOException {
         ClusterState state = log.applied().state();
-        if (state.isFounded() && !state.isInMaintenance(self)) {
-            try {
-                keep(server, state);
-                lastFailure = "";
-            } catch (IOException | RuntimeException e) {
-                tell(e);
-            }
+        if (!state.isFounded() || state.isInMaintenance(self)) {
+            return false;
         }
+        keep(settings.orElseThrow(), state);
+        return true;
     }
 
     private void keep(NodeSettings server, ClusterState state) throws IOException {
@@ -75,17 +66,12 @@ public final class SlotKeeper implements AutoCloseable {
         }
     }
 
-    /** What fails again and again is told once. */
-    private void tell(Exception failure) {
-        String words = String.valueOf(failure.getMessage());
-        if (!words.equals(lastFailure)) {
-            lastFailure = words;
-            LOG.atWarn().addKeyValue("node", self).setCause(failure).log("replication slots cannot be looked after");
-        }
+    private void logFailure(Exception failure) {
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("replication slots cannot be looked after");
     }
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        task.close();
     }
 }

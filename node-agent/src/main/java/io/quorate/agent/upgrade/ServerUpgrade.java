@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.MajorUpgrade.NewSystem;
 import io.quorate.agent.postgres.RecoveryResult;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.UpgradeOrder;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
@@ -63,11 +64,7 @@ public final class ServerUpgrade implements AutoCloseable {
         this.server = server;
         this.restart = restart;
         this.replacing = new Replacing(log, proposals);
-        this.thread = Executors.newSingleThreadExecutor(task -> {
-            Thread named = new Thread(task, "data-replacement");
-            named.setDaemon(true);
-            return named;
-        });
+        this.thread = Executors.newSingleThreadExecutor(DaemonThreads.named("data-replacement"));
     }
 
     /**

@@ -78,6 +78,8 @@ final class ApiFixture implements AutoCloseable {
                 recovery.apply(log),
                 withoutServer(self, log),
                 this::take,
+                Optional.empty(),
+                Optional.empty(),
                 trials,
                 newcomers,
                 System::nanoTime,

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -151,6 +152,8 @@ final class ThreeAgentsTest {
                     ApiFixture.withoutRecovery(node, log),
                     ApiFixture.withoutServer(node, log),
                     order -> CompletableFuture.completedFuture(ActionResult.failed("there is no server")),
+                    Optional.empty(),
+                    Optional.empty(),
                     ApiFixture.withoutTrials(node),
                     ApiFixture.withoutSecrets(node),
                     Duration.ofMillis(500),

@@ -1,5 +1,8 @@
 package io.quorate.agent.architecture;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -8,6 +11,7 @@ import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.consensus.architecture.Purity;
 import java.util.List;
 import java.util.stream.Stream;
@@ -102,14 +106,14 @@ class ArchitectureTest {
             .that()
             .resideInAnyPackage("io.quorate.agent.http..", "io.quorate.agent.page..")
             .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage(
-                    "io.quorate.agent.fencing..",
-                    "io.quorate.agent.loop..",
-                    "io.quorate.agent.peer..",
-                    "io.quorate.agent.postgres..",
-                    "io.quorate.agent.process..",
-                    "io.quorate.agent.recovery..")
+            .dependOnClassesThat(resideInAnyPackage(
+                            "io.quorate.agent.fencing..",
+                            "io.quorate.agent.loop..",
+                            "io.quorate.agent.peer..",
+                            "io.quorate.agent.postgres..",
+                            "io.quorate.agent.process..",
+                            "io.quorate.agent.recovery..")
+                    .and(not(equivalentTo(DaemonThreads.class))))
             .because("strangers ask there, and must not be able to disturb anything");
 
     @ArchTest

@@ -30,7 +30,7 @@ class DumpScheduleIT {
                     Optional.of(new DumpPlan(mountPoint.toString(), Timetable.parse("0 2 * * *"), 1, 0, 0));
             Instant now = Instant.now();
             Instant later = now.plus(Duration.ofHours(7));
-            try (DumpSchedule schedule = new DumpSchedule(node.server().upkeep().backups(), ended::release)) {
+            try (DumpSchedule schedule = new DumpSchedule(node.backups(), ended::release)) {
                 schedule.check(false, plan, now);
                 assertThat(ended.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
                 assertThat(schedule.alarms(plan, later)).as("on a standby").isEmpty();

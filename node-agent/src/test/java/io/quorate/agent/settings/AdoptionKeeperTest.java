@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -85,7 +86,7 @@ class AdoptionKeeperTest {
 
     @Test
     void nobody_becomes_the_first_primary_before_the_settings_of_its_server_are_recorded() throws IOException {
-        AdoptedServer adopted = server.adopted(Optional::empty);
+        AdoptedServer adopted = adoptedServer(Optional::empty);
         AdoptionKeeper keeper = keeper(adopted);
         hear(Observations.standby(SELF), Observations.empty(ClusterStates.NODE_B));
 
@@ -117,7 +118,7 @@ class AdoptionKeeperTest {
 
     @Test
     void a_repeated_attempt_does_not_repeat_the_notes() throws IOException {
-        AdoptedServer adopted = server.adopted(Optional::empty);
+        AdoptedServer adopted = adoptedServer(Optional::empty);
         AdoptionKeeper keeper = keeper(adopted);
         hear(
                 Observations.standby(SELF),
@@ -139,7 +140,7 @@ class AdoptionKeeperTest {
 
     @Test
     void what_somebody_sets_before_there_is_a_primary_does_not_keep_the_servers_settings_away() throws IOException {
-        AdoptedServer adopted = server.adopted(Optional::empty);
+        AdoptedServer adopted = adoptedServer(Optional::empty);
         log.state(ClusterStates.founded()
                 .change()
                 .settingsVersions(List.of(new SettingsVersion(
@@ -161,7 +162,7 @@ class AdoptionKeeperTest {
 
     @Test
     void what_has_been_corrected_is_told_no_more() throws IOException {
-        AdoptedServer adopted = server.adopted(Optional::empty);
+        AdoptedServer adopted = adoptedServer(Optional::empty);
         AdoptionKeeper keeper = keeper(adopted);
         hear(
                 Observations.standby(SELF),
@@ -169,12 +170,12 @@ class AdoptionKeeperTest {
                 Observations.empty(ClusterStates.NODE_C));
         Path hba = root.resolve("data/pg_hba.conf");
         Files.delete(hba);
-        keeper.run(adopted);
+        keeper.runOnce();
         assertThat(keeper.obstacle())
                 .hasValueSatisfying(text -> assertThat(text).contains(hba.toString()));
 
         Files.writeString(hba, "host all all all md5\n");
-        keeper.run(adopted);
+        keeper.runOnce();
 
         assertThat(log.proposed()).hasSize(1);
         assertThat(keeper.obstacle())
@@ -183,7 +184,7 @@ class AdoptionKeeperTest {
 
     @Test
     void data_that_are_taken_away_again_hold_up_no_founding() throws IOException {
-        AdoptedServer adopted = server.adopted(Optional::empty);
+        AdoptedServer adopted = adoptedServer(Optional::empty);
         AdoptionKeeper keeper = keeper(adopted);
         assertThat(keeper.obstacle()).isPresent();
 
@@ -197,7 +198,7 @@ class AdoptionKeeperTest {
     @Test
     void what_speaks_against_the_data_is_looked_at_again_until_nothing_does() {
         AtomicReference<Optional<String>> found = new AtomicReference<>(Optional.of("a server runs"));
-        AdoptedServer adopted = server.adopted(found::get);
+        AdoptedServer adopted = adoptedServer(found::get);
         assertThat(adopted.obstacle()).contains("a server runs");
         assertThat(adopted.isNew()).isFalse();
         found.set(Optional.empty());
@@ -212,7 +213,7 @@ class AdoptionKeeperTest {
 
     @Test
     void where_another_node_brings_data_nothing_is_recorded() throws IOException {
-        AdoptedServer adopted = server.adopted(Optional::empty);
+        AdoptedServer adopted = adoptedServer(Optional::empty);
         hear(
                 Observations.standby(SELF),
                 Observations.standby(ClusterStates.NODE_B),
@@ -225,7 +226,7 @@ class AdoptionKeeperTest {
 
     @Test
     void a_server_that_was_adopted_before_is_left_alone() throws IOException {
-        AdoptedServer known = server.adopted(() -> Optional.of("left alone"));
+        AdoptedServer known = adoptedServer(() -> Optional.of("left alone"));
         hear(
                 Observations.standby(SELF),
                 Observations.empty(ClusterStates.NODE_B),
@@ -245,7 +246,7 @@ class AdoptionKeeperTest {
         NodeId other = ClusterStates.NODE_B;
         ClusterState healthy = ClusterStates.healthy();
         assertThat(healthy.primary().orElseThrow().holder()).isNotEqualTo(other);
-        AdoptedServer known = server.adopted(() -> Optional.of("left alone"));
+        AdoptedServer known = adoptedServer(() -> Optional.of("left alone"));
         log.state(healthy);
 
         new AdoptionKeeper(other, log, log::propose, board, notes::add, Optional.of(known)).look(known);
@@ -265,5 +266,9 @@ class AdoptionKeeperTest {
         for (NodeStatus status : statuses) {
             board.put(status);
         }
+    }
+
+    private AdoptedServer adoptedServer(Supplier<Optional<String>> preflight) {
+        return new AdoptedServer(server.context(), preflight, server.ownData()::isServerThere);
     }
 }

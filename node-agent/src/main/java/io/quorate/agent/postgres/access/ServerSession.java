@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.access;
 
+import io.quorate.agent.process.DaemonThreads;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
@@ -149,8 +150,7 @@ public final class ServerSession implements AutoCloseable {
             execute(sql);
             return true;
         });
-        Thread thread = new Thread(statement, "long-statement");
-        thread.setDaemon(true);
+        Thread thread = DaemonThreads.create("long-statement", statement);
         thread.start();
         try {
             while (!hasFinished(statement)) {

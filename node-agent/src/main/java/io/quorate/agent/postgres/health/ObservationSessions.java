@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.SessionLook;
 import io.quorate.agent.postgres.entry.RefusedByServer;
 import io.quorate.agent.postgres.entry.ServerSessions;
 import io.quorate.agent.postgres.health.Activity.State;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.consensus.model.WalPosition;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
@@ -41,11 +42,12 @@ public final class ObservationSessions {
     private final ServerSessions sessions;
     private final Duration longestWait;
     private final ExecutorService threads = new ThreadPoolExecutor(
-            0, Integer.MAX_VALUE, IDLE_THREAD_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
-                Thread thread = new Thread(task, "health-query");
-                thread.setDaemon(true);
-                return thread;
-            });
+            0,
+            Integer.MAX_VALUE,
+            IDLE_THREAD_SECONDS,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            DaemonThreads.named("health-query"));
     private final ConnectionCheck connections;
     private long postmaster;
     private Optional<ServerSession> session = Optional.empty();

@@ -39,7 +39,7 @@ public final class AdoptedServer {
     private boolean isExamined;
     private long examinedAt;
 
-    AdoptedServer(ServerContext on, Supplier<Optional<String>> preflight, BooleanSupplier isServerThere) {
+    public AdoptedServer(ServerContext on, Supplier<Optional<String>> preflight, BooleanSupplier isServerThere) {
         this.on = on;
         this.preflight = preflight;
         this.isServerThere = isServerThere;

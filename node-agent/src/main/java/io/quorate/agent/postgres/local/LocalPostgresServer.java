@@ -5,7 +5,6 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.DoubtSteps;
-import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.RejoinSteps;
@@ -58,7 +57,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -95,19 +93,14 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         this.checkpoints = new Checkpoints(on);
     }
 
-    /** Brings the settings that are the same on all nodes to this server. */
-    public NodeSettings settings() {
-        return new NodeSettings(on, own::areOthers);
+    /** Returns the parts that the features of this server, such as backups and settings, are built from. */
+    public ServerContext context() {
+        return on;
     }
 
-    /** Tells what this server had before Quorate. The preflight tells of data that no agent has started yet why they must not found a cluster. */
-    public AdoptedServer adopted(Supplier<Optional<String>> preflight) {
-        return new AdoptedServer(on, preflight, own::isServerThere);
-    }
-
-    /** Puts right what the cluster relies on in this server. */
-    public ServerUpkeep upkeep() {
-        return new ServerUpkeep(on);
+    /** Returns the check of whether the data directory belongs to the cluster. */
+    public OwnData ownData() {
+        return own;
     }
 
     /**
@@ -127,11 +120,6 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         isHolder = state.lease()
                 .filter(lease -> lease.holder().equals(on.settings().node()))
                 .isPresent();
-    }
-
-    @Override
-    public Optional<MajorUpgrade> upgrade() {
-        return Optional.of(new LocalUpgrade(on, this));
     }
 
     @Override
@@ -377,20 +365,20 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         });
     }
 
-    ActionResult<Void> attemptVoid(String operation, Duration deadline, VoidStep step) {
+    private ActionResult<Void> attemptVoid(String operation, Duration deadline, VoidStep step) {
         return Attempts.settle(operation, deadline, limit -> {
             step.run(limit);
             return ActionResult.done();
         });
     }
 
-    <T> ActionResult<T> attempt(String operation, Duration deadline, Attempts.Step<T> step) {
+    private <T> ActionResult<T> attempt(String operation, Duration deadline, Attempts.Step<T> step) {
         return Attempts.settle(operation, deadline, limit -> ActionResult.done(step.run(limit)));
     }
 
     /** An operation without a value. */
     @FunctionalInterface
-    interface VoidStep {
+    private interface VoidStep {
         void run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;
     }
 

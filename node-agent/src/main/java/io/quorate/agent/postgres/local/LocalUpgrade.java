@@ -25,16 +25,14 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Of the PostgreSQL on this machine. */
-final class LocalUpgrade implements MajorUpgrade {
+public final class LocalUpgrade implements MajorUpgrade {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration SHORT = Duration.ofSeconds(10);
 
     private final ServerContext on;
-    private final LocalPostgresServer server;
 
-    LocalUpgrade(ServerContext on, LocalPostgresServer server) {
+    public LocalUpgrade(ServerContext on) {
         this.on = on;
-        this.server = server;
     }
 
     @Override
@@ -67,10 +65,11 @@ final class LocalUpgrade implements MajorUpgrade {
                 () -> servers.stream().flatMap(each -> each.all().stream()).toList());
         try (Problems.ProgressNote note = on.problems().progressOf(shownAs)) {
             Progress shown = note.showing(work, () -> (work.bytesWritten() >> 20) + " MB written by temporary servers");
-            return server.attempt(
+            return Attempts.settle(
                     operation,
                     stall,
-                    fixed -> step.run(Deadline.afterIdleProgram(stall).extendedBy(shown)));
+                    fixed -> ActionResult.done(
+                            step.run(Deadline.afterIdleProgram(stall).extendedBy(shown))));
         }
     }
 
@@ -88,6 +87,9 @@ final class LocalUpgrade implements MajorUpgrade {
 
     @Override
     public ActionResult<Void> giveUp() {
-        return server.attemptVoid("abandon the new data", SHORT, deadline -> UpgradePlaces.giveUpAll(on));
+        return Attempts.settle("abandon the new data", SHORT, deadline -> {
+            UpgradePlaces.giveUpAll(on);
+            return ActionResult.done();
+        });
     }
 }

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.access.SettingsCopy;
+import io.quorate.agent.postgres.config.AppliedSettings;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsInstallation;
@@ -48,7 +49,7 @@ public final class NodeSettings {
     private final SettingsInstallation files;
 
     /** @param areDataOthers what stands in the place of this node's data is not the cluster's, and not to be changed */
-    NodeSettings(ServerContext on, BooleanSupplier areDataOthers) {
+    public NodeSettings(ServerContext on, BooleanSupplier areDataOthers) {
         this.on = on;
         this.areDataOthers = areDataOthers;
         this.slots = new PermanentSlots(on);
@@ -88,23 +89,13 @@ public final class NodeSettings {
         return files.version();
     }
 
-    /** The one that a session shows; 0 for none. */
-    static long inForce(ServerSession session) throws SQLException {
-        return session.rows("SELECT current_setting('" + SettingsText.VERSION + "', true)")
-                .get(0)
-                .get(0)
-                .filter(text -> text.matches("[0-9]{1,18}"))
-                .map(Long::parseLong)
-                .orElse(0L);
-    }
-
     /** Whether a session that begins now has what stands in this node's files. */
     private boolean isInForce(ServerSession session) throws IOException, SQLException {
         String digest = session.rows("SELECT current_setting('" + SettingsText.DIGEST + "', true)")
                 .get(0)
                 .get(0)
                 .orElse("");
-        return inForce(session) == version()
+        return AppliedSettings.inForce(session) == version()
                 && digest.equals(SettingsText.digestIn(on.shared().current()));
     }
 
@@ -193,11 +184,6 @@ public final class NodeSettings {
     /** The cluster has recorded this version: a start that comes before {@link #apply} is to have it. Never blocks. */
     public void recorded(SettingsVersion version) {
         on.shared().recorded(version);
-    }
-
-    /** Why the server goes on with earlier settings than the cluster has recorded; empty when it does not. */
-    static Optional<String> refusal(ServerContext on) throws IOException {
-        return on.shared().refusal(SettingsText.of(on.shared().recorded()));
     }
 
     private void bringInForce(

@@ -269,7 +269,7 @@ public final class OwnData {
     }
 
     /** Whosever it is. */
-    boolean isServerThere() {
+    public boolean isServerThere() {
         return !whoeverRuns.get().all().isEmpty();
     }
 

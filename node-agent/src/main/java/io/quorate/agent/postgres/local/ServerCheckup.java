@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.ServerFigures;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.config.AppliedSettings;
 import io.quorate.agent.postgres.config.ServerContext;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -53,8 +54,8 @@ final class ServerCheckup {
                     slots(session),
                     archiver(session),
                     new ServerFigures.Configuration(
-                            NodeSettings.inForce(session),
-                            NodeSettings.refusal(on),
+                            AppliedSettings.inForce(session),
+                            AppliedSettings.refusal(on),
                             new PendingRestarts(on.programs(), on.files()).of(session, deadline)));
         } catch (SQLException e) {
             throw new IOException("PostgreSQL does not answer: " + e.getMessage(), e);

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.access.ServerLog;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.progress.RecoveryWatch;
 import io.quorate.agent.postgres.rejoin.KeptReport;
+import io.quorate.agent.process.DaemonThreads;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -52,11 +53,7 @@ final class ServerObserver implements AutoCloseable {
         this.serverLog = new ServerLog(on.files());
         this.kept = KeptReport.of(on);
         this.complaint = new StreamingComplaint(serverLog, on.problems(), StreamingComplaint.INTERVAL);
-        this.worker = Executors.newSingleThreadExecutor(task -> {
-            Thread thread = new Thread(task, "postgres-observer");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.worker = Executors.newSingleThreadExecutor(DaemonThreads.named("postgres-observer"));
     }
 
     /** See {@link io.quorate.agent.postgres.PostgresServer#observe}. */

@@ -43,9 +43,8 @@ public final class ServerUpkeep {
     private final LateArchiving lateArchiving;
     private final TlsUpkeep tls;
     private final ServerArchive archive;
-    private final ServerBackups backups;
 
-    ServerUpkeep(ServerContext on) {
+    public ServerUpkeep(ServerContext on) {
         this.on = on;
         this.roles = new ClusterRoles(on.settings(), on.secrets());
         this.warnings = new SessionWarnings(on);
@@ -55,7 +54,6 @@ public final class ServerUpkeep {
         this.lateArchiving = new LateArchiving(on);
         this.tls = new TlsUpkeep(on);
         this.archive = new ServerArchive(on);
-        this.backups = new ServerBackups(on);
     }
 
     /**
@@ -98,11 +96,6 @@ public final class ServerUpkeep {
     /** The WAL archive that this server feeds, for a thread of its own. */
     public ServerArchive archive() {
         return archive;
-    }
-
-    /** The backups of this server's data, for a thread of its own. */
-    public ServerBackups backups() {
-        return backups;
     }
 
     /** Whether the other nodes get into this node's server by TLS; empty while that is not known. Callable from any thread. */

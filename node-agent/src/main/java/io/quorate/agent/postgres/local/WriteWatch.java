@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.entry.RefusedByServer;
+import io.quorate.agent.process.DaemonThreads;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -110,8 +111,7 @@ final class WriteWatch {
         }
         WriteProgress of = progress;
         probed = Optional.of(of);
-        Thread thread = new Thread(() -> run(of), "write-probe");
-        thread.setDaemon(true);
+        Thread thread = DaemonThreads.create("write-probe", () -> run(of));
         thread.start();
     }
 

@@ -78,7 +78,7 @@ final class BareConfig {
     static Optional<String> originLimit(ServerSession present, int targetVersion) throws SQLException {
         return targetVersion < FIRST_WITH_ORIGINS
                 ? Optional.empty()
-                : UpgradeFindings.column(present, ORIGIN_LIMIT).stream().findFirst();
+                : present.rows(ORIGIN_LIMIT).stream().findFirst().flatMap(row -> row.get(0));
     }
 
     /** Adds that value to postgresql.auto.conf of the new data. The operator cannot set it beforehand, because the old version rejects it. */

@@ -1,7 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.postgres.UpgradeOrder;
 import io.quorate.agent.postgres.access.DataDirectoryLook;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
@@ -43,11 +42,6 @@ public final class UpgradePlaces {
         this.old = new ServerFiles(staging.outgoing(on.files()), on.files().state());
         this.fresh = new ServerFiles(staging.incoming(on.files()), on.files().state());
         this.progress = on.files().state().resolve(staging == Staging.UPGRADE ? "upgrade" : "restore.progress");
-    }
-
-    /** Returns the directories that the order uses. */
-    static Staging stagingOf(UpgradeOrder order) {
-        return order.restore().isPresent() || order.backTo().isPresent() ? Staging.RESTORE : Staging.UPGRADE;
     }
 
     /** Applies {@link #settle} to both pairs of directories. {@link #clear} ensures that only one of them holds the present data. */

@@ -39,7 +39,7 @@ public final class UpgradeRun {
     public UpgradeRun(ServerContext on, UpgradeOrder order) {
         this.on = on;
         this.order = order;
-        Staging staging = UpgradePlaces.stagingOf(order);
+        Staging staging = stagingOf(order);
         this.places = new UpgradePlaces(on, staging);
         this.old = new ServerFiles(staging.outgoing(on.files()), on.files().state());
         this.fresh = staging.incoming(on.files());
@@ -158,5 +158,10 @@ public final class UpgradeRun {
             arguments.add("--link");
         }
         return arguments;
+    }
+
+    /** Returns the directories that the order uses. */
+    private static Staging stagingOf(UpgradeOrder order) {
+        return order.restore().isPresent() || order.backTo().isPresent() ? Staging.RESTORE : Staging.UPGRADE;
     }
 }

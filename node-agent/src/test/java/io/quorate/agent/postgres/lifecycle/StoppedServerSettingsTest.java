@@ -84,7 +84,7 @@ class StoppedServerSettingsTest {
         Files.writeString(on.files().clients(), lines.get(0) + "\n");
         OwnData own = OwnData.in(on.settings().data(), on.settings().state(), false);
         try (LocalPostgresServer server = new LocalPostgresServer(on.settings(), on.account(), on.processes(), own)) {
-            NodeSettings settings = server.settings();
+            NodeSettings settings = new NodeSettings(server.context(), own::areOthers);
 
             assertThat(settings.problems(new PostgresSettings(Map.of("ssl", "off"), lines, List.of()), LIMIT))
                     .isEmpty();

@@ -156,7 +156,7 @@ class AdoptionIT {
         stopByHand();
         PostgresSettings ofAll =
                 new PostgresSettings(Map.of("max_replication_slots", "14"), HbaText.CLOSING, List.of());
-        a.server().settings().recorded(new SettingsVersion(1, ofAll, "adoption of node-a", 1));
+        a.nodeSettings().recorded(new SettingsVersion(1, ofAll, "adoption of node-a", 1));
 
         a.done(a.server().startFenced(LIMIT));
 
@@ -169,7 +169,7 @@ class AdoptionIT {
     void the_settings_of_all_nodes_are_in_the_data_with_the_first_start() throws IOException {
         stopByHand();
         PostgresSettings ofAll = new PostgresSettings(Map.of("work_mem", "11MB"), HbaText.CLOSING, List.of());
-        a.server().settings().recorded(new SettingsVersion(1, ofAll, "adoption of node-a", 1));
+        a.nodeSettings().recorded(new SettingsVersion(1, ofAll, "adoption of node-a", 1));
 
         a.done(a.server().startFenced(LIMIT));
 
@@ -183,9 +183,9 @@ class AdoptionIT {
         stopByHand();
         SettingsVersion same = new SettingsVersion(
                 1, new PostgresSettings(Map.of("work_mem", "11MB"), List.of(), List.of()), "adoption of node-a", 1);
-        a.server().settings().recorded(same);
+        a.nodeSettings().recorded(same);
 
-        a.server().settings().apply(same, LIMIT);
+        a.nodeSettings().apply(same, LIMIT);
         assertThat(Files.readString(a.dataFile("postgresql.auto.conf"))).contains("work_mem");
 
         a.done(a.server().startFenced(LIMIT));

@@ -82,7 +82,7 @@ class ArchiveSuccessionIT {
 
         promote(b, 5);
 
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
         assertThat(awaitEvent(fed)).contains("archives what the primaries before it");
         // The archiver looks once a minute, and when a segment ends.
@@ -99,9 +99,9 @@ class ArchiveSuccessionIT {
     @Test
     void no_file_is_offered_twice_after_a_switchover_or_a_restart_in_place() throws Exception {
         serveAndBackUp(OPAQUE);
-        ServerArchive former = a.server().upkeep().archive();
+        ServerArchive former = a.upkeep().archive();
         awaitBeside(former, () -> former.mark().isPresent());
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(former.mark().orElseThrow());
         writeSegments(a);
         a.done(a.server().stopFast(LIMIT));
@@ -134,7 +134,7 @@ class ArchiveSuccessionIT {
         loseWithWalThatIsNotArchived();
         Files.writeString(archive.resolve("00000003.history"), "2\t0/5000000\tno recovery target specified\n");
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
 
         String last = writeSegments(b).get(2);
@@ -149,7 +149,7 @@ class ArchiveSuccessionIT {
         WalPosition whole = serveAndBackUp(REFUSING);
         loseWithWalThatIsNotArchived();
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         awaitOwnHistory();
         reports = new ArchiveReports(List.of(), true);
         List<String> unused = look(fed);
@@ -167,7 +167,7 @@ class ArchiveSuccessionIT {
         loseWithWalThatIsNotArchived();
         String duplicate = WalSegments.name(whole.timeline(), whole.lsn(), 16 << 20);
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
 
         awaitBeside(fed, () -> isWholeIn(5, fed) && isIdle(b));
@@ -221,7 +221,7 @@ class ArchiveSuccessionIT {
                                 .orElseThrow());
             }
         }
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
 
         awaitBeside(fed, () -> isWholeIn(3, fed));
@@ -248,15 +248,15 @@ class ArchiveSuccessionIT {
     @EnumSource
     void a_restore_has_all_rows_at_whichever_step_a_promotion_was_lost(Step step) throws Exception {
         WalPosition whole = serveAndBackUp("test ! -e %1$s/%%f && cp %%p %1$s/%%f");
-        a.server().upkeep().archive().heard(whole);
+        a.upkeep().archive().heard(whole);
         loseWithWalThatIsNotArchived();
         losePromotionOfB(step);
 
         archiveBy(a, "test ! -e %1$s/%%f && cp %%p %1$s/%%f");
         a.done(a.server().startFenced(LIMIT));
         promote(a, 5);
-        assertThat(look(a.server().upkeep().archive())).hasSizeLessThan(2);
-        ServerArchive fed = a.restartAgent().upkeep().archive();
+        assertThat(look(a.upkeep().archive())).hasSizeLessThan(2);
+        ServerArchive fed = new ServerUpkeep(a.restartAgent().context()).archive();
         a.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         String end = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
         awaitBeside(fed, () -> isWholeIn(5, fed) && files(archive).contains(end));
@@ -293,7 +293,7 @@ class ArchiveSuccessionIT {
         loseWithWalThatIsNotArchived();
         List<String> lost = unarchivedOf(a);
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
         awaitOwnHistory();
 
@@ -318,7 +318,7 @@ class ArchiveSuccessionIT {
         Path half = archive.resolve(unarchivedOf(a).get(0));
         DurableFiles.ownedBy(FileOwner.of(archive)).write(half, new byte[1 << 20]);
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
         awaitOwnHistory();
 
@@ -342,7 +342,7 @@ class ArchiveSuccessionIT {
         loseWithWalThatIsNotArchived();
         Files.writeString(archive.resolve("00000003.history"), "2\t0/5000000\tno recovery target specified\n");
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
         awaitEvent(fed);
 
@@ -359,7 +359,7 @@ class ArchiveSuccessionIT {
         WalPosition whole = serveAndBackUp("if test -e %1$s/%%f; then sleep 5; false; else cp %%p %1$s/%%f; fi");
         loseWithWalThatIsNotArchived();
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
         awaitEvent(fed);
 
@@ -388,7 +388,7 @@ class ArchiveSuccessionIT {
         assertThat(segmentsOf(a)).as("what a recovery reads").doesNotContainAnyElementsOf(waiting);
         a.restartAgent();
         Files.createFile(reachable);
-        a.server().upkeep().look(false, LIMIT);
+        a.upkeep().look(false, LIMIT);
 
         assertThat(files(archive)).containsAll(waiting).doesNotContainAnyElementsOf(diverged);
         try (Stream<Path> left = Files.walk(a.settings().state().resolve("unarchived"))) {
@@ -408,7 +408,7 @@ class ArchiveSuccessionIT {
         Files.writeString(b.settings().userConfig(), "wal_keep_size = 128MB\n", StandardOpenOption.APPEND);
         b.execute("SELECT pg_reload_conf()");
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
 
         assertThat(look(fed)).isEmpty();
@@ -429,7 +429,7 @@ class ArchiveSuccessionIT {
         WalPosition whole = serveAndBackUp("case %%f in 00000002*.partial) false;; *) cp %%p %1$s/%%f;; esac");
         loseWithWalThatIsNotArchived();
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
 
         awaitArchivedBeside(fed, writeSegments(b).get(0));
@@ -448,7 +448,7 @@ class ArchiveSuccessionIT {
         String lost = unarchivedOf(a).get(0);
         Files.writeString(failing, lost + "\n");
         promote(b, 5);
-        ServerArchive fed = b.server().upkeep().archive();
+        ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
 
         awaitBeside(

@@ -33,6 +33,7 @@ final class BackedUpServer implements AutoCloseable {
     final Path config;
     final BackupPlan plan;
     private final Map<LocalPostgresServer, ServerUpkeep> upkeeps = new HashMap<>();
+    private final Map<LocalPostgresServer, ServerBackups> backups = new HashMap<>();
 
     BackedUpServer() throws IOException {
         servers = TestServers.create(2);
@@ -85,11 +86,11 @@ final class BackedUpServer implements AutoCloseable {
 
     /** Returns the same instance until the agent restarts, as in the agent. */
     private ServerUpkeep upkeep() {
-        return upkeeps.computeIfAbsent(primary.server(), LocalPostgresServer::upkeep);
+        return upkeeps.computeIfAbsent(primary.server(), server -> primary.upkeep());
     }
 
     ServerBackups backups() {
-        return upkeep().backups();
+        return backups.computeIfAbsent(primary.server(), server -> primary.backups());
     }
 
     String backUp(String type) throws IOException, InterruptedException {

@@ -68,7 +68,7 @@ class BackupDatabaseStatesIT {
     }
 
     private ServerBackups backups() {
-        return node.server().upkeep().backups();
+        return node.backups();
     }
 
     private void backUp() throws IOException, InterruptedException {

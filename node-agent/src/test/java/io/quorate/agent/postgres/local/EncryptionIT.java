@@ -84,7 +84,7 @@ class EncryptionIT {
     @Test
     void standbys_stream_by_tls_and_have_the_server_prove_itself_where_it_is_known_to_take_that() throws Exception {
         TestServer b = servers.node(1);
-        ServerUpkeep upkeep = a.server().upkeep();
+        ServerUpkeep upkeep = a.upkeep();
         List<String> unused = upkeep.look(true, LIMIT);
         assertThat(upkeep.takesTls()).contains(true);
         Upstream upstream = a.asUpstream().takingTls(true);
@@ -102,7 +102,7 @@ class EncryptionIT {
         TestServer b = servers.node(1);
         startWith("ssl = off");
         servers.promote(a, 3);
-        ServerUpkeep upkeep = a.server().upkeep();
+        ServerUpkeep upkeep = a.upkeep();
         List<String> unused = upkeep.look(true, LIMIT);
         assertThat(upkeep.takesTls()).contains(false);
 
@@ -126,7 +126,7 @@ class EncryptionIT {
                 .contains("could not load server certificate file \"mine.pem\"", "this node's own certificate");
 
         bringCertificate("mine.pem", "rsa:2048");
-        List<String> unused = a.server().upkeep().look(false, LIMIT);
+        List<String> unused = a.upkeep().look(false, LIMIT);
 
         servers.await(
                 () -> show("ssl_cert_file").equals("mine.pem"),
@@ -201,7 +201,7 @@ class EncryptionIT {
         assertThat(a.server().problems()).singleElement().asString().contains(own());
 
         DurableFiles.ownedBy(FileOwner.of(a.settings().data())).write(file, content);
-        List<String> unused = a.server().upkeep().look(false, LIMIT);
+        List<String> unused = a.upkeep().look(false, LIMIT);
         servers.await(
                 () -> show("ssl_cert_file").equals(own()),
                 () -> "it is back: " + a.server().problems());
@@ -222,7 +222,7 @@ class EncryptionIT {
             throws Exception {
         Path mine = bringCertificate("mine.pem", "rsa:2048");
         startWith("ssl_cert_file = 'mine.pem'", "ssl_key_file = 'mine.pem'");
-        ServerUpkeep upkeep = a.server().upkeep();
+        ServerUpkeep upkeep = a.upkeep();
         List<String> first = upkeep.look(false, LIMIT);
         assertThat(a.server().problems()).isEmpty();
 
@@ -262,6 +262,6 @@ class EncryptionIT {
     }
 
     private List<String> problems(Map<String, String> parameters) throws Exception {
-        return a.server().settings().problems(new PostgresSettings(parameters, List.of(), List.of()), LIMIT);
+        return a.nodeSettings().problems(new PostgresSettings(parameters, List.of(), List.of()), LIMIT);
     }
 }

@@ -30,7 +30,7 @@ class KeptSessionsIT {
         servers.makeStandby(b, a);
         b.execute("ALTER SYSTEM SET log_connections = on");
         b.execute("SELECT pg_reload_conf()");
-        List<String> unused = b.server().upkeep().look(false, LIMIT);
+        List<String> unused = b.upkeep().look(false, LIMIT);
         assertThat(b.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
     }
 

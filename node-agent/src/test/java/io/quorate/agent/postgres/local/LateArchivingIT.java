@@ -55,7 +55,7 @@ class LateArchivingIT {
     }
 
     private List<String> look() throws IOException, InterruptedException {
-        return a.server().upkeep().look(false, TestServers.OPERATION_LIMIT);
+        return a.upkeep().look(false, TestServers.OPERATION_LIMIT);
     }
 
     @Test
@@ -84,7 +84,7 @@ class LateArchivingIT {
     @Test
     void while_the_archive_refuses_it_that_is_told() throws Exception {
         // A mark beyond the files does not prove that the archive has them: it also passes over a gap.
-        a.server().upkeep().archive().heard(new WalPosition(new Timeline(2), Lsn.parse("0/9000000")));
+        a.upkeep().archive().heard(new WalPosition(new Timeline(2), Lsn.parse("0/9000000")));
 
         assertThat(look()).isEmpty();
 

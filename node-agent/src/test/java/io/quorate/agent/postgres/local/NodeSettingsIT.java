@@ -58,13 +58,13 @@ class NodeSettingsIT {
     }
 
     private void apply(SettingsVersion version) throws IOException, InterruptedException {
-        a.server().settings().recorded(version);
-        a.server().settings().apply(version, LIMIT);
+        a.nodeSettings().recorded(version);
+        a.nodeSettings().apply(version, LIMIT);
     }
 
     private List<String> problems(Map<String, String> parameters, String... hbaLines)
             throws IOException, InterruptedException {
-        return a.server().settings().problems(version(1, parameters, hbaLines).settings(), LIMIT);
+        return a.nodeSettings().problems(version(1, parameters, hbaLines).settings(), LIMIT);
     }
 
     private String show(String parameter) {
@@ -134,7 +134,7 @@ class NodeSettingsIT {
         assertThat(problems(Map.of("session_preload_libraries", "auto_explain")))
                 .isEmpty();
 
-        a.server().settings().recorded(version(1, missing));
+        a.nodeSettings().recorded(version(1, missing));
 
         assertThat(problems(missing)).isEmpty();
     }
@@ -182,7 +182,7 @@ class NodeSettingsIT {
     void lines_of_pg_ident_conf_are_there_beside_the_agents_own_also_after_a_start() throws Exception {
         assumeTrue(version() >= WITH_VIEW_OF_MAPS, "this PostgreSQL does not tell which maps it has read");
         PostgresSettings broken = new PostgresSettings(Map.of(), List.of(), List.of("staff /( app"));
-        assertThat(a.server().settings().problems(broken, LIMIT))
+        assertThat(a.nodeSettings().problems(broken, LIMIT))
                 .singleElement()
                 .asString()
                 .contains("staff /( app");
@@ -260,12 +260,13 @@ class NodeSettingsIT {
         Path late = servers.root().resolve("late.so");
         String both = "pg_stat_statements, " + late;
         SettingsVersion version = version(1, Map.of("work_mem", "8MB", "shared_preload_libraries", both));
-        a.server().settings().recorded(version);
+        a.nodeSettings().recorded(version);
         restart(3);
-        a.restartAgent().settings().recorded(version);
+        a.restartAgent();
+        a.nodeSettings().recorded(version);
         restart(4);
         apply(version);
-        a.server().upkeep().look(true, LIMIT);
+        a.upkeep().look(true, LIMIT);
 
         assertThat(show("work_mem")).isEqualTo("8MB");
         assertThat(show("shared_preload_libraries")).isEqualTo("pg_stat_statements");
@@ -281,7 +282,7 @@ class NodeSettingsIT {
                                 .get(0),
                         "auto_explain.so"),
                 late);
-        a.server().upkeep().look(true, LIMIT);
+        a.upkeep().look(true, LIMIT);
         assertThat(a.server().problems())
                 .containsExactly("shared_preload_libraries is pg_stat_statements, and " + both + " after a restart");
         restart(5);
@@ -333,8 +334,8 @@ class NodeSettingsIT {
         servers.makeStandby(b, a);
         SettingsVersion more = version(1, Map.of("max_connections", "140"));
         apply(more);
-        b.server().settings().apply(more, LIMIT);
-        NodeSettings settings = b.server().settings();
+        b.nodeSettings().apply(more, LIMIT);
+        NodeSettings settings = b.nodeSettings();
         b.execute("SELECT pg_wal_replay_pause()");
         assertThat(settings.lackingForReplay(LIMIT)).as("paused by somebody").isEmpty();
         b.execute("SELECT pg_wal_replay_resume()");
@@ -360,7 +361,7 @@ class NodeSettingsIT {
         servers.makeStandby(b, a);
         SettingsVersion less = version(1, Map.of("max_connections", "40", "max_worker_processes", "5"));
         apply(less);
-        b.server().settings().apply(less, LIMIT);
+        b.nodeSettings().apply(less, LIMIT);
         restartStandby(b);
         assertThat(b.query("SHOW max_connections")).containsExactly("100");
         List<PendingRestart> primaryFirst = List.of(
@@ -457,7 +458,7 @@ class NodeSettingsIT {
             throws Exception {
         a.done(a.server().stopFast(LIMIT));
         SettingsVersion wrong = version(1, Map.of("work_mem", "8MB", "session_preload_libraries", "no_such_library"));
-        a.server().settings().recorded(wrong);
+        a.nodeSettings().recorded(wrong);
 
         a.done(a.server().startFenced(LIMIT));
         apply(wrong);
@@ -469,7 +470,7 @@ class NodeSettingsIT {
     @Test
     void a_server_that_was_down_when_they_changed_starts_with_the_new_ones() {
         a.done(a.server().stopFast(LIMIT));
-        a.server().settings().recorded(version(1, Map.of("max_connections", "123")));
+        a.nodeSettings().recorded(version(1, Map.of("max_connections", "123")));
 
         a.done(a.server().startFenced(LIMIT));
 

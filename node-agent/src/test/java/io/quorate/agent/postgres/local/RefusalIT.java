@@ -126,7 +126,7 @@ class RefusalIT {
 
     private static void lookAfter(TestServer server) {
         try {
-            server.server().upkeep().look(true, LIMIT);
+            server.upkeep().look(true, LIMIT);
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }
@@ -166,7 +166,7 @@ class RefusalIT {
         Files.writeString(a.settings().userConfig(), "max_wal_senders = 4\n");
         servers.makePrimary(a);
         assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
-        assertThat(a.server().upkeep().look(true, LIMIT)).isEmpty();
+        assertThat(a.upkeep().look(true, LIMIT)).isEmpty();
         try (TakenConnections taken = TakenConnections.ofEveryKind(a, TestServers.REPLICATION_PASSWORD)) {
             a.done(a.server().keepSlots(Set.of(b.settings().node()), LIMIT));
             assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
@@ -260,7 +260,7 @@ class RefusalIT {
 
         servers.promote(b, 3);
 
-        b.server().upkeep().look(true, LIMIT);
+        b.upkeep().look(true, LIMIT);
         assertThat(b.query("SELECT rolcanlogin FROM pg_roles WHERE rolname = 'postgres'"))
                 .containsExactly("t");
         b.restartAgent();
@@ -279,7 +279,7 @@ class RefusalIT {
 
         a.restartAgent();
         assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
-        assertThat(a.server().upkeep().look(true, LIMIT)).isEmpty();
+        assertThat(a.upkeep().look(true, LIMIT)).isEmpty();
         servers.makeStandby(b, a);
         assertThat(b.look().admitsClients()).isTrue();
         b.done(b.server().rewindTo(a.asUpstream(), LIMIT));
@@ -302,7 +302,7 @@ class RefusalIT {
         b.done(b.server().stopFast(LIMIT));
         servers.startStandby(b, a);
         assertThat(b.look().admitsClients()).isTrue();
-        assertThat(b.server().upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
         assertThat(b.server().problems())
                 .anySatisfy(text -> assertThat(text).contains("library missing is not installed here"));
     }

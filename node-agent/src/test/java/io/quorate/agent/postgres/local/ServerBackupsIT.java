@@ -97,7 +97,7 @@ class ServerBackupsIT {
     }
 
     private static ServerBackups backups(TestServer server) {
-        return server.server().upkeep().backups();
+        return server.backups();
     }
 
     private Optional<String> keep() throws IOException, InterruptedException {
@@ -204,7 +204,7 @@ class ServerBackupsIT {
         servers.promote(a, 3);
         assertThat(keep()).isEmpty();
 
-        ServerArchive fed = a.server().upkeep().archive();
+        ServerArchive fed = a.upkeep().archive();
         fed.heard(new WalPosition(new Timeline(2), new Lsn(1)));
         List<String> unused = fed.look(List.of(), LIMIT);
 

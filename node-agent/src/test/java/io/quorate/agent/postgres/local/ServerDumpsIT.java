@@ -48,7 +48,7 @@ class ServerDumpsIT {
     }
 
     private ServerBackups dumps() {
-        return node.server().upkeep().backups();
+        return node.backups();
     }
 
     private static List<String> names(Path directory) throws IOException {

@@ -38,7 +38,7 @@ class ServerUpkeepIT {
         servers = TestServers.create(2);
         a = servers.node(0);
         servers.makePrimary(a);
-        upkeep = a.server().upkeep();
+        upkeep = a.upkeep();
     }
 
     @AfterEach
@@ -158,10 +158,8 @@ class ServerUpkeepIT {
         servers.makeStandby(b, a);
         a.execute("ALTER ROLE quorate_replication PASSWORD 'x'");
 
-        assertThat(b.server().upkeep().look(false, LIMIT)).isEmpty();
-        assertThat(b.server().upkeep().look(true, LIMIT))
-                .as("it was one a moment ago")
-                .isEmpty();
+        assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(b.upkeep().look(true, LIMIT)).as("it was one a moment ago").isEmpty();
         assertThat(look()).singleElement().asString().endsWith("role quorate_replication (PASSWORD)");
 
         b.done(b.server().stopFast(LIMIT));
@@ -175,7 +173,7 @@ class ServerUpkeepIT {
         Files.writeString(a.settings().secrets().resolve("replication.password"), "another\n");
 
         assertThat(look()).singleElement().asString().endsWith("role quorate_replication (PASSWORD)");
-        assertThat(b.server().upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
 
         String senders = "SELECT pid::text FROM pg_stat_replication WHERE state = 'streaming'";
         List<String> before = a.query(senders);
@@ -200,7 +198,7 @@ class ServerUpkeepIT {
     void what_alter_system_has_switched_off_is_on_again_on_every_node_and_told() throws Exception {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
-        ServerUpkeep upkeepOfB = b.server().upkeep();
+        ServerUpkeep upkeepOfB = b.upkeep();
         a.execute("ALTER SYSTEM SET work_mem = '7MB'");
         Map<String, String> wishes = Map.of(
                 "fsync", "off",
@@ -254,7 +252,7 @@ class ServerUpkeepIT {
         setBySystem(b, "primary_conninfo", "host=127.0.0.1 port=1");
         servers.await(() -> !b.look().receiver().isStreaming(), () -> "the stream has ended");
 
-        assertThat(b.server().upkeep().look(false, LIMIT)).hasSize(2);
+        assertThat(b.upkeep().look(false, LIMIT)).hasSize(2);
 
         servers.await(() -> b.look().receiver().isStreaming(), () -> "it streams again");
         awaitShown(b, "synchronous_standby_names", SyncList.blocked());
@@ -387,7 +385,7 @@ class ServerUpkeepIT {
                 "pg_ctl", "start", "-w", "-D", a.settings().data().toString(), "-l", "/dev/null", "-o", options);
         assertThat(started.isSuccess()).as(started.summary()).isTrue();
 
-        assertThat(a.server().upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(a.upkeep().look(false, LIMIT)).isEmpty();
 
         assertThat(a.server().problems())
                 .singleElement()
@@ -445,7 +443,7 @@ class ServerUpkeepIT {
                 () -> "node-b has it by WAL");
 
         assertThat(look()).isEmpty();
-        assertThat(b.server().upkeep().look(false, LIMIT)).isEmpty();
+        assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
 
         assertThat(a.server().problems())
                 .satisfiesExactly(

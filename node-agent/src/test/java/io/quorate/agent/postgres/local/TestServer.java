@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
@@ -65,6 +66,22 @@ public final class TestServer {
 
     public LocalPostgresServer server() {
         return server;
+    }
+
+    public NodeSettings nodeSettings() {
+        return new NodeSettings(server.context(), server.ownData()::areOthers);
+    }
+
+    public ServerUpkeep upkeep() {
+        return new ServerUpkeep(server.context());
+    }
+
+    public ServerBackups backups() {
+        return new ServerBackups(server.context());
+    }
+
+    public MajorUpgrade upgrade() {
+        return new LocalUpgrade(server.context());
     }
 
     /** See {@link TestServers#look}. */

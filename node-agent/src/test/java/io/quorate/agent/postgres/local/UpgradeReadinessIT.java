@@ -77,11 +77,11 @@ class UpgradeReadinessIT {
     }
 
     private Findings check(TestServer node, boolean isTrial) {
-        return node.done(node.server().upgrade().orElseThrow().prepare(order(), isTrial, phase -> {}, LIMIT));
+        return node.done(node.upgrade().prepare(order(), isTrial, phase -> {}, LIMIT));
     }
 
     private String obstaclesOf(UpgradeOrder order, boolean isTrial) {
-        return obstacles(a.done(a.server().upgrade().orElseThrow().prepare(order, isTrial, phase -> {}, LIMIT)));
+        return obstacles(a.done(a.upgrade().prepare(order, isTrial, phase -> {}, LIMIT)));
     }
 
     private UpgradeOrder order() {
@@ -103,7 +103,7 @@ class UpgradeReadinessIT {
         Findings findings = check(a, false);
         assertThat(findings.obstacles()).isEmpty();
         a.done(a.server().stopFast(LIMIT));
-        MajorUpgrade.NewSystem made = a.done(a.server().upgrade().orElseThrow().make(order(), LIMIT));
+        MajorUpgrade.NewSystem made = a.done(a.upgrade().make(order(), LIMIT));
         a.server()
                 .belongTo(ClusterStates.founded()
                         .change()

@@ -96,14 +96,13 @@ class LostSlotsIT {
                         .withSlots(List.of(new PermanentSlot("changes", "appdb", "test_decoding"))),
                 "ops",
                 1);
-        assertThat(a.server().settings().keepSlots(version, Optional.empty(), LIMIT))
-                .isEmpty();
+        assertThat(a.nodeSettings().keepSlots(version, Optional.empty(), LIMIT)).isEmpty();
         String before = a.query(
                         "SELECT confirmed_flush_lsn::text FROM pg_replication_slots WHERE slot_name = 'changes'")
                 .get(0);
         writeMuch("changes");
 
-        List<String> events = a.server().settings().keepSlots(version, Optional.empty(), LIMIT);
+        List<String> events = a.nodeSettings().keepSlots(version, Optional.empty(), LIMIT);
 
         assertThat(events)
                 .singleElement()

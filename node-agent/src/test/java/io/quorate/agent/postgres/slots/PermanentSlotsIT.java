@@ -57,14 +57,13 @@ class PermanentSlotsIT {
         a = servers.node(0);
         b = servers.node(1);
         servers.makePrimary(a);
-        a.server().settings().recorded(EARLIER);
+        a.nodeSettings().recorded(EARLIER);
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 3);
-        settingsOfB = b.server().settings();
+        settingsOfB = b.nodeSettings();
         settingsOfB.recorded(VERSION);
-        assertThat(a.server().settings().keepSlots(VERSION, Optional.empty(), LIMIT))
-                .isEmpty();
+        assertThat(a.nodeSettings().keepSlots(VERSION, Optional.empty(), LIMIT)).isEmpty();
         a.executeIn(APP, "CREATE TABLE t (id int)");
         servers.makeStandby(b, a);
         settingsOfB.apply(VERSION, LIMIT);
