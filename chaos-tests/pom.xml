@@ -12,7 +12,7 @@
 
   <artifactId>chaos-tests</artifactId>
   <name>Quorate: chaos tests</name>
-  <description>Starts the packaged programs as hosts and breaks them. Talks to them as any client does; never links the agent.</description>
+  <description>Runs the packaged programs on container hosts and injects faults. Connects as an ordinary client and never links against the agent.</description>
 
   <dependencies>
     <dependency>
@@ -57,9 +57,9 @@
   </dependencies>
 
   <properties>
-    <!-- One lab has the whole machine. -->
+    <!-- Each test lab needs the whole machine. -->
     <integration-tests.at.once>1</integration-tests.at.once>
-    <!-- Without a profile of these nothing here needs an engine. -->
+    <!-- No test in this module needs a container engine unless one of these profiles is active. -->
     <chaos.excluded>chaos-smoke,chaos,chaos-soak,${excluded.integration-tests}</chaos.excluded>
     <chaos.groups />
   </properties>
@@ -73,10 +73,10 @@
           <groups>${chaos.groups}</groups>
           <excludedGroups>${chaos.excluded}</excludedGroups>
           <environmentVariables>
-            <!-- The tests remove what they made, also what a killed run has left; no image is pulled for it. -->
+            <!-- The tests remove their own resources, including those left by a killed run, so no cleanup image is pulled. -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
-            <!-- Nothing is reached through ports of the engine's host. Without it, a machine that looks like a container itself would pull an
-                 image to find out its address. -->
+            <!-- The tests do not use ports on the engine's host. Without this setting, a machine that appears to be a container would pull
+                 an image to determine the host's address. -->
             <TESTCONTAINERS_HOST_OVERRIDE>localhost</TESTCONTAINERS_HOST_OVERRIDE>
           </environmentVariables>
         </configuration>

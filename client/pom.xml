@@ -12,14 +12,14 @@
 
   <artifactId>client</artifactId>
   <name>Quorate: client</name>
-  <description>clusterctl, and the library that it is made of.</description>
+  <description>The clusterctl command and the client library that it is built on.</description>
 
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>proto</artifactId>
     </dependency>
-    <!-- OkHttp instead of Netty: clusterctl starts in half the time. -->
+    <!-- OkHttp is used instead of Netty because it halves the startup time of clusterctl. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-okhttp</artifactId>
@@ -52,13 +52,13 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <!-- Reads back what we write. -->
+    <!-- Tests use this library to parse the output that the client generates. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Reads the connection strings that we write. -->
+    <!-- Tests use this driver to parse the connection strings that the client generates. -->
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
@@ -93,7 +93,7 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- What the distribution takes: this module's run-time libraries, and no left-overs of an earlier build. -->
+      <!-- Collects this module's runtime libraries for the distribution, without files left by an earlier build. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
@@ -101,7 +101,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <!-- Annotations, empty archives and the messages of Google's own services: nothing in them runs, and every run of clusterctl opens each archive. -->
+        <!-- Excludes annotations, empty JARs and Google's own service messages. They are never executed, and clusterctl opens every JAR at startup. -->
         <configuration>
           <excludeArtifactIds>animal-sniffer-annotations,annotations,error_prone_annotations,grpc-context,j2objc-annotations,jspecify,jsr305,kotlin-stdlib-common,kotlin-stdlib-jdk7,kotlin-stdlib-jdk8,listenablefuture,okio,proto-google-common-protos</excludeArtifactIds>
         </configuration>

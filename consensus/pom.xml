@@ -12,10 +12,10 @@
 
   <artifactId>consensus</artifactId>
   <name>Quorate: consensus</name>
-  <description>What the cluster agrees on: the replicated state machine, and the Raft log that carries it.</description>
+  <description>The replicated state machine that holds the cluster state, and the Raft log that replicates it.</description>
 
   <properties>
-    <!-- They wait for elections, and hardly use the processors. -->
+    <!-- These tests mostly wait for elections and use little CPU time. -->
     <integration-tests.at.once>4</integration-tests.at.once>
   </properties>
 

@@ -12,9 +12,9 @@
 
   <artifactId>deploy</artifactId>
   <name>Quorate: deploy</name>
-  <description>The distribution of the agent and of clusterctl, and the checks over the whole checkout.</description>
+  <description>The distribution of the agent and clusterctl, and the checks that cover the whole source tree.</description>
 
-  <!-- Named so that they are built before the distribution is put together. -->
+  <!-- These modules are listed so that Maven builds them before it assembles the distribution. -->
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -28,7 +28,7 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <!-- For the ports of clusters. -->
+    <!-- Used to allocate ports for test clusters. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>consensus</artifactId>
@@ -54,7 +54,7 @@
 
   <build>
     <plugins>
-      <!-- There is nothing to put into a jar. -->
+      <!-- This module has no classes to package in a JAR. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -65,7 +65,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The documents, for hosts without a checkout: links to what is no document become plain words. -->
+      <!-- Packages the documentation for hosts without a source tree. Links to files that are not documents become plain text. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
@@ -139,7 +139,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- From the archive, with its modes. -->
+      <!-- The packages are built from the archive and keep its file modes. -->
       <plugin>
         <groupId>org.vafer</groupId>
         <artifactId>jdeb</artifactId>
@@ -273,7 +273,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- What a class costs depends on those before it. By default the file system chooses, differently in each checkout. -->
+          <!-- The duration of a test class depends on the classes before it. The default is file system order, which differs between checkouts. -->
           <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>
@@ -281,7 +281,7 @@
   </build>
 
   <profiles>
-    <!-- Hours instead of minutes; goes on where it was broken off. See docs/real-nodes.md. -->
+    <!-- Takes hours instead of minutes, and resumes after an interruption. See docs/real-nodes.md. -->
     <profile>
       <id>endurance</id>
       <build>

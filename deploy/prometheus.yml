@@ -1,4 +1,4 @@
-# Prometheus asks the agents of a local cluster (deploy/local/up). For other nodes name their listen.http as targets.
+# Scrapes the agents of a local cluster (deploy/local/up). For other nodes, use their listen.http addresses as targets.
 #     prometheus --config.file=deploy/prometheus.yml --storage.tsdb.path=/tmp/prometheus
 global:
   scrape_interval: 5s

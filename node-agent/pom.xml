@@ -12,7 +12,7 @@
 
   <artifactId>node-agent</artifactId>
   <name>Quorate: node agent</name>
-  <description>The process beside each PostgreSQL: it observes, decides and acts.</description>
+  <description>The agent that runs next to each PostgreSQL server, monitors it and manages its role.</description>
 
   <dependencies>
     <dependency>
@@ -27,7 +27,7 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
-    <!-- The network threads of a server are ours to end. -->
+    <!-- The agent shuts down the network threads of its servers itself. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport</artifactId>
@@ -77,19 +77,19 @@
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>
-    <!-- pgjdbc reaches a Unix socket through this, and we the service manager's; the JDK has neither java.net.Socket nor datagrams for one. -->
+    <!-- Provides Unix sockets for pgjdbc and for service manager notifications. The JDK has no java.net.Socket or datagram support for them. -->
     <dependency>
       <groupId>com.kohlschutter.junixsocket</groupId>
       <artifactId>junixsocket-core</artifactId>
       <type>pom</type>
     </dependency>
-    <!-- Named by its classes, and not asked for at run time: javac warns without it. -->
+    <!-- Referenced by the classes of junixsocket but not needed at run time. javac reports a warning without it. -->
     <dependency>
       <groupId>com.kohlschutter</groupId>
       <artifactId>compiler-annotations</artifactId>
       <scope>provided</scope>
     </dependency>
-    <!-- Named by the annotations in pgjdbc, which itself asks for it at run time only: javac warns without it. -->
+    <!-- Referenced by annotations in pgjdbc, which declares it only as a runtime dependency. javac reports a warning without it. -->
     <dependency>
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
@@ -149,7 +149,7 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- What the distribution takes: this module's run-time libraries, and no left-overs of an earlier build. -->
+      <!-- Collects this module's runtime libraries for the distribution, without files left by an earlier build. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
@@ -158,13 +158,13 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
       </plugin>
-      <!-- Most of these wait for PostgreSQL, each for servers of its own. -->
+      <!-- Most of these tests wait for PostgreSQL, and each uses its own servers. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <forkCount>4</forkCount>
-          <!-- The simulation takes longest, and would leave a processor idle if it came last. -->
+          <!-- The simulation takes the longest, and would leave a CPU idle if it ran last. -->
           <runOrder>reversealphabetical</runOrder>
         </configuration>
       </plugin>
@@ -180,7 +180,7 @@
   </build>
 
   <profiles>
-    <!-- As in deploy. -->
+    <!-- See the profile of the same name in deploy/pom.xml. -->
     <profile>
       <id>endurance</id>
       <build>

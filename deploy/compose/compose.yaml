@@ -1,4 +1,4 @@
-# Three nodes on one machine, each with its own address and volumes, for trying Quorate out: see README.md beside this file.
+# A three-node cluster on one machine, for evaluating Quorate. Each node has its own address and volumes. See README.md in this directory.
 #
 # Only PostgreSQL, the API and HTTP are published, and only on loopback.
 
@@ -10,7 +10,7 @@ x-cluster: &cluster
     - {name: n2, raft: "n2:7400", api: "n2:7401", postgres: "n2:5432"}
     - {name: n3, raft: "n3:7400", api: "n3:7401", postgres: "n3:5432"}
 
-# The engine forgets the name of a container that is down.
+# Static host entries, because the container engine does not resolve the name of a stopped container.
 x-names: &names
   - "n1:${QUORATE_NET:-10.213.87}.11"
   - "n2:${QUORATE_NET:-10.213.87}.12"
@@ -19,37 +19,37 @@ x-names: &names
 x-image: &image
   image: ${QUORATE_IMAGE:-quorate:dev}
 
-# "docker kill" and "docker stop" are an operator's wish: the node stays down until "docker start". What ends by itself, or with the machine,
-# comes back: it begins as a fenced standby, so that an early return does no harm, and a late one is a standby fewer.
+# After "docker kill" or "docker stop", a node stays down until "docker start". A node that exits on its own or with the machine is
+# restarted. It starts as a fenced standby, so an early restart is safe, and a late restart only leaves the cluster with one standby fewer.
 #
-# A founding needs an answer of every node, and a node that has been initialised refuses it: with --bootstrap for ever nothing is founded twice.
+# Bootstrapping needs a response from every node, and an initialized node rejects it. Leaving --bootstrap set never creates a second cluster.
 x-node: &node
   <<: *image
   command: [quorate-node, --bootstrap]
   restart: unless-stopped
-  # The node gives up by itself when its checkpoint or shutdown stalls.
+  # The node stops waiting on its own if its checkpoint or shutdown stalls.
   stop_grace_period: 30m
   extra_hosts: *names
   depends_on:
     secrets: {condition: service_completed_successfully}
   # For PostgreSQL's parallel queries; the engine's default is 64 MB.
   shm_size: 256m
-  # The lease's deadline belongs into memory: a slow disk must not delay it.
+  # The lease deadline is kept in memory, so that a slow disk cannot delay its updates.
   tmpfs: ["/run/quorate:uid=999,gid=999,mode=700"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # Of logs that nobody looks after.
+  # Limits the size of the container logs, which are not rotated otherwise.
   logging: {driver: json-file, options: {max-size: 16m, max-file: "2"}}
 
 services:
-  # Makes the passwords and the authority, once, and ends.
+  # Generates the passwords and the certificate authority once, then exits.
   secrets:
     <<: *image
     container_name: quorate-secrets
     command: [quorate-agent, secrets, --directory, /etc/quorate/secrets]
     network_mode: none
     volumes: ["secrets:/etc/quorate/secrets"]
-    # In the place of the image's volumes: each "down" would leave three that have no name.
+    # Replaces the volumes of the image. Otherwise, every "down" would leave three anonymous volumes behind.
     tmpfs: [/var/lib/quorate/state, /var/lib/quorate/raft, /var/lib/quorate/postgres]
 
   n1:
@@ -100,14 +100,14 @@ services:
       - n3-postgres:/var/lib/quorate/postgres
       - secrets:/etc/quorate/secrets:ro
 
-  # Both for "docker compose run": whichever nodes are up.
+  # Use the next two services with "docker compose run". They connect to whichever nodes are running.
   clusterctl:
     <<: *image
     profiles: [tools]
     entrypoint: [clusterctl]
     command: [status]
     environment: *cluster
-    # The first agent keeps a file there with which it may ask.
+    # The first agent stores a client certificate in this volume, and clusterctl authenticates with it.
     volumes: ["n1-state:/var/lib/quorate/state:ro"]
     networks: [cluster]
     extra_hosts: *names
@@ -115,14 +115,14 @@ services:
   psql:
     <<: *image
     profiles: [tools]
-    # The file with the password is no file that psql reads.
+    # psql cannot read the password file directly.
     entrypoint: [bash, -c, 'PGPASSWORD=$$(</etc/quorate/secrets/application.password) exec psql "$$@"', psql]
     environment: {PGHOST: "n1,n2,n3", PGTARGETSESSIONATTRS: read-write, PGCONNECT_TIMEOUT: "5", PGUSER: app, PGDATABASE: app}
     networks: [cluster]
     extra_hosts: *names
     volumes: ["secrets:/etc/quorate/secrets:ro"]
 
-# The nodes' addresses are their own also while they are down; everybody else gets one of the upper half.
+# The addresses of the nodes stay reserved while they are down. Other containers get addresses from the upper half of the subnet.
 networks:
   cluster:
     name: quorate

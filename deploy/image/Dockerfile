@@ -1,14 +1,15 @@
-# One node of a cluster: the agent, and the PostgreSQL and Java of the base's own distribution. Built by deploy/image/build.
+# Image of a cluster node: the agent, with PostgreSQL and Java from the base image's distribution. Built by deploy/image/build.
 #
-# What changes rarely comes first: a change of Quorate makes the last layers anew, and nothing else.
+# Layers that rarely change come first, so that a change to Quorate rebuilds only the last layers.
 ARG BASE=debian:bookworm-slim
 FROM ${BASE}
 
-# At least Java 17, which is not every suite's default.
+# Java 17 or later is required, which is not the default in every Debian suite.
 ARG JAVA=default-jre-headless
 
-# The user comes first, so that its number is the same in every image: volumes outlive them. No server is made with the package, and
-# the private key that comes with it must not be the same wherever this image runs. Java's package links into a folder that slim bases lack.
+# The user is created first so that its UID is the same in every image, because volumes outlive images. The PostgreSQL package must not
+# create a cluster, and the private key installed with it is removed so that containers do not share it. The Java package creates links in
+# a directory that slim base images lack.
 RUN groupadd --system --gid 999 postgres \
     && useradd --system --uid 999 --gid 999 --home-dir /var/lib/postgresql --no-create-home --shell /bin/bash postgres \
     && mkdir -p /etc/postgresql-common /usr/share/man/man1 \
@@ -18,8 +19,8 @@ RUN groupadd --system --gid 999 postgres \
     && rm -f /etc/ssl/private/ssl-cert-snakeoil.key /etc/ssl/certs/ssl-cert-snakeoil.pem \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/*
 
-# Three volumes, so that the loss of one is told from a new node by the others. PostgreSQL's data lies one level deeper: a clone puts the old
-# directory aside under another name, which the top of a volume cannot be given.
+# With three volumes, the agent can distinguish the loss of one volume from a new node. The data directory is one level below its volume,
+# because a clone renames the old data directory and a mount point cannot be renamed.
 RUN install -d -o postgres -g postgres -m 700 /var/lib/quorate/state /var/lib/quorate/raft /var/lib/quorate/postgres \
         /run/quorate /etc/quorate/secrets
 VOLUME ["/var/lib/quorate/state", "/var/lib/quorate/raft", "/var/lib/quorate/postgres"]
@@ -36,11 +37,12 @@ USER postgres
 WORKDIR /var/lib/quorate
 EXPOSE 5432 7400 7401 8008
 
-# Does this node's agent answer? How the cluster is, is another question (clusterctl status): one lost node must not make the others ill.
+# Checks only that this node's agent responds, so that one failed node does not make the others unhealthy. For cluster health, use
+# clusterctl status.
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s --retries=2 \
     CMD ["clusterctl", "--endpoints=127.0.0.1:7401", "--timeout=3s", "version"]
 
-# The first process collects the dead and passes signals on to the second, which ends the agent, then PostgreSQL.
+# tini reaps zombie processes and forwards signals to quorate-node, which stops the agent and then PostgreSQL.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/bin/tini", "--"]
 CMD ["quorate-node"]
@@ -48,8 +50,8 @@ CMD ["quorate-node"]
 COPY quorate-node /usr/local/bin/
 COPY quorate /opt/quorate
 
-# An agent that was killed has to be back before its lease ends.
-# Nothing depends on the records of classes.
+# Class data sharing archives speed up startup, because a killed agent must restart before its lease expires.
+# The programs also work without the archives.
 USER root
 RUN bash /opt/quorate/libexec/record-classes || echo "clusterctl will start more slowly"; \
     bash /opt/quorate/libexec/record-agent || echo "agents will start more slowly"

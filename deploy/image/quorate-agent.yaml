@@ -1,5 +1,5 @@
-# The agent's file in the image: where things are in a container. The rest comes from the environment (QUORATE_CLUSTER, QUORATE_NODE,
-# QUORATE_PEERS), or mount a file of your own over this one. Every setting is explained in
+# The agent configuration file of the image. It sets the paths and listen addresses in the container. Set the rest in the environment
+# (QUORATE_CLUSTER, QUORATE_NODE, QUORATE_PEERS), or mount your own file over this one. All settings are described in
 # /opt/quorate/conf/quorate-agent.example.yaml
 state_directory: /var/lib/quorate/state
 raft_directory: /var/lib/quorate/raft

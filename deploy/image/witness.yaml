@@ -1,4 +1,4 @@
-# The agent's file in the image for a witness: QUORATE_CONFIG=/etc/quorate/witness.yaml. The rest as in quorate-agent.yaml beside it.
+# The agent configuration file for a witness. Select it with QUORATE_CONFIG=/etc/quorate/witness.yaml. See also quorate-agent.yaml.
 kind: witness
 state_directory: /var/lib/quorate/state
 raft_directory: /var/lib/quorate/raft

@@ -5,7 +5,7 @@
     </encoder>
   </appender>
 
-  <!-- Ratis tells every term and every file at INFO, and every message that a test cuts off at WARN. -->
+  <!-- Ratis logs every term and every file at INFO, and every message that a test drops at WARN. -->
   <logger name="org.apache.ratis" level="${ratis.log:-ERROR}"/>
 
   <root level="INFO">

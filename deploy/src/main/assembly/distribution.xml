@@ -107,7 +107,7 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
   </fileSets>
-  <!-- Unpacked, in lib/ARCHITECTURE: hardened hosts run nothing that lies in /tmp. -->
+  <!-- The native libraries are unpacked into lib/ARCHITECTURE, because hardened hosts do not allow executing files in /tmp. -->
   <dependencySets>
     <dependencySet>
       <outputDirectory>.</outputDirectory>

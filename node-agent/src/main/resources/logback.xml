@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The log goes to stderr: stdout carries only the results of commands. Level of Quorate's own lines: QUORATE_AGENT_LOG_LEVEL. -->
+<!-- The agent logs to stderr, because stdout is reserved for command output. QUORATE_AGENT_LOG_LEVEL sets the level of Quorate's own messages. -->
 <configuration>
   <conversionRule conversionWord="priority" class="io.quorate.agent.JournalPriority" />
   <conversionRule conversionWord="failure" class="io.quorate.agent.FailureWords" />
@@ -11,9 +11,9 @@
   </appender>
 
   <logger name="io.quorate" level="${QUORATE_AGENT_LOG_LEVEL:-INFO}" />
-  <!-- Every frame at DEBUG, every election round at INFO: only what a person could act on. -->
+  <!-- Ratis logs every frame at DEBUG and every election round at INFO. Keep only the messages that an operator can act on. -->
   <logger name="org.apache.ratis" level="WARN" />
-  <!-- A peer that is down is the status's to tell, not several lines a second. -->
+  <!-- An unreachable peer is reported in the cluster status. These loggers would report it several times per second. -->
   <logger name="org.apache.ratis.grpc" level="ERROR" />
   <logger name="org.apache.ratis.server.leader" level="ERROR" />
   <logger name="io.grpc" level="WARN" />
