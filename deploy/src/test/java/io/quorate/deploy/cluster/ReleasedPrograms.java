@@ -18,10 +18,16 @@ final class ReleasedPrograms {
 
     /** The archive, in this folder. */
     static Path build(String commit, Path folder) throws IOException {
-        Path sources = Files.createDirectory(folder.resolve(commit));
+        Path sources = Files.createDirectories(folder.resolve(commit));
+        Path archive = sources.resolve("deploy/target/quorate-" + System.getProperty("quorate.version") + ".tar.gz");
+        if (Files.exists(archive)) {
+            return archive;
+        }
         Path checkout = LocalCluster.SCRIPTS.resolve("../..").normalize();
         Path local = Path.of(System.getProperty("user.home"), ".m2");
         Map<String, String> environment = Map.of(
+                // Skips Error Prone, which takes most of the build time.
+                "QUORATE_LOCAL_STYLE", "elsewhere",
                 "HOME", System.getProperty("user.home", ""),
                 "JAVA_HOME", requireNonNull(System.getProperty("java.home")));
         String build = "git -c safe.directory='*' -C '" + checkout + "' archive " + commit + " | tar x && mvn -q"
@@ -31,7 +37,7 @@ final class ReleasedPrograms {
         assertThat(run.exitCode())
                 .as("building " + commit + ": " + run.output())
                 .isZero();
-        return sources.resolve("deploy/target/quorate-" + System.getProperty("quorate.version") + ".tar.gz");
+        return archive;
     }
 
     /** Unpacks a distribution archive into the folder, and returns the path of its {@code clusterctl}. */

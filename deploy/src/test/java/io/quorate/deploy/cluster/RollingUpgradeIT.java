@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replaces the agents of a released version one by one while a client writes. Each test builds that version from its commit. */
+/** Replaces the agents of a released version one by one while a client writes. Each version is built from its commit once. */
 @Tag("slow")
 class RollingUpgradeIT {
     private static final String FIRST_RELEASE = "e4f5f91";
@@ -23,7 +23,7 @@ class RollingUpgradeIT {
     private static final String NEXT_FORMAT = "format 6 of the log";
 
     @TempDir
-    Path folder;
+    static Path folder;
 
     private final FigureTable figures = new FigureTable();
 
@@ -105,9 +105,22 @@ class RollingUpgradeIT {
         Path clusterctl =
                 ReleasedPrograms.unpackClusterctl(ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder), folder);
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
-            String target = cluster.dataNamesBut(cluster.status().primary().orElseThrow())
-                    .get(0);
+            String primary = cluster.status().primary().orElseThrow();
+            List<String> standbys = cluster.dataNamesBut(primary);
+            String target = standbys.get(0);
+            // With priority 0 no standby is promoted automatically, so only the command can fail over.
+            for (String standby : standbys) {
+                cluster.succeed("clusterctl", "member", "set", standby, "--priority", "0");
+            }
+            cluster.crash(primary, "host");
+            cluster.awaitThat(
+                    "the failover is allowed",
+                    AGENT,
+                    () -> cluster.run("clusterctl", "failover", "--to", target, "--dry-run")
+                                    .exitCode()
+                            == 0);
             cluster.succeed("clusterctl", "failover", "--to", target, "--yes");
+            cluster.start(primary);
             cluster.awaitWhole(AGENT);
 
             assertThat(cluster.history().findValuesAsText("reason_code")).endsWith("forced_failover");
