@@ -196,7 +196,7 @@ install_unstarted() {
     update-rc.d "$1" disable
 }
 
-# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy pgbouncer prometheus chromium curl libfaketime. Without the right to install it says what to install, and ends.
+# Installs what is missing of: jdk maven postgresql iproute2 debootstrap docker haproxy pgbouncer prometheus chromium curl libfaketime shellcheck. Without the right to install it says what to install, and ends.
 ensure() {
     local tool missing=() packages=()
     for tool in "$@"; do
@@ -211,11 +211,11 @@ ensure() {
             e2fsprogs) have mkfs.ext4 || missing+=(e2fsprogs) packages+=(e2fsprogs) ;;
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
-            haproxy | pgbouncer | prometheus | curl | docker-compose | pgbackrest) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            haproxy | pgbouncer | prometheus | curl | docker-compose | pgbackrest | shellcheck) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, docker, docker-compose, haproxy, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, shellcheck" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -228,7 +228,7 @@ ensure() {
     fi
     for tool in "${missing[@]}"; do
         case $tool in
-            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | curl | docker-compose | libfaketime | pgbackrest) apt_install "$tool" ;;
+            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | curl | docker-compose | libfaketime | pgbackrest | shellcheck) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done
