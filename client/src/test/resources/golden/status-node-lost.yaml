@@ -38,7 +38,9 @@ members:
   endpoint: "127.0.0.1:7001"
   postgres: "10.0.0.1:5432"
   operation: null
+  operation_code: null
   cause: null
+  cause_code: null
 - name: "n2"
   role: "standby"
   state: "streaming"
@@ -49,7 +51,9 @@ members:
   endpoint: "127.0.0.2:7001"
   postgres: "10.0.0.2:5432"
   operation: null
+  operation_code: null
   cause: null
+  cause_code: null
 - name: "n3"
   role: "unknown"
   state: "unreachable"
@@ -60,12 +64,18 @@ members:
   endpoint: "127.0.0.3:7001"
   postgres: "10.0.0.3:5432"
   operation: null
+  operation_code: null
   cause: null
+  cause_code: null
 switchover: null
 release: null
 backups: null
 problems:
 - node: "n3"
   what: "not reachable, last heard of 12.3 s ago"
-  remedy: "check its host and network, and start its agent; it comes back by itself"
+  remedy: "check the host and the network, and start the agent; the node rejoins automatically"
+  code: "node_unreachable"
+  severity: "warning"
+  commands:
+  - "systemctl status quorate-agent"
 notes: []

@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.quorate.common.LegacyText;
 import java.security.GeneralSecurityException;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
@@ -20,8 +21,6 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
 
     /** How the JDK calls what comes without TLS. */
     private static final String NOT_TLS = "Unsupported or unrecognized SSL message";
-
-    private static final String NOT_KNOWN = "outcome unknown: ";
 
     /** What is said of an agent that took too long; it may be well. */
     static final String LATE = "no answer in time";
@@ -71,14 +70,21 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
         return !sent && status.getCode() == Status.Code.UNAVAILABLE && status.getCause() == null && !isAgentsWord();
     }
 
+    /** Returns true if the call ran out of time without any word from the agent. */
+    boolean isLate() {
+        return status.getCode() == Status.Code.DEADLINE_EXCEEDED
+                && unknownOutcomeReason().isEmpty();
+    }
+
+    private Optional<String> unknownOutcomeReason() {
+        // An agent that does not know the outcome says why, under the same code.
+        return LegacyText.unknownOutcomeReason(String.valueOf(status.getDescription()));
+    }
+
     /** Why, in one line for people, without the endpoint. */
     String reason() {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            // An agent that does not know the outcome says why, under the same code.
-            String said = String.valueOf(status.getDescription());
-            return said.startsWith(NOT_KNOWN)
-                    ? said.substring(NOT_KNOWN.length()).lines().findFirst().orElse(LATE)
-                    : LATE;
+            return unknownOutcomeReason().orElse(LATE);
         }
         Throwable cause = status.getCause();
         String said = cause == null || isAgentsWord() ? status.getDescription() : textOf(rootOf(cause));

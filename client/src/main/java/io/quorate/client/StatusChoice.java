@@ -1,13 +1,16 @@
 package io.quorate.client;
 
+import io.quorate.common.ProblemCode;
+import io.quorate.common.status.ProblemList;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.Problem;
 import io.quorate.proto.v1.StatusSource;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** Pure: one status out of the answers of many agents. */
 final class StatusChoice {
@@ -39,10 +42,10 @@ final class StatusChoice {
             boolean isMissed = status.getMembersList().stream()
                     .anyMatch(member -> member.getMember().getName().equals(node) && !member.getReachable());
             if (!isMissed) {
-                told.addProblems(Problem.newBuilder()
-                        .setNode(node)
-                        .setWhat("endpoint " + address + " did not answer: " + silence.reason())
-                        .setRemedy("check the address, and the way from here to that node"));
+                told.addProblems(ProblemList.problem(
+                        node,
+                        ProblemCode.ENDPOINT_UNREACHABLE,
+                        "endpoint " + address + " did not answer: " + silence.reason()));
             }
         }
         return told.build();
@@ -65,9 +68,12 @@ final class StatusChoice {
         for (MemberStatus member : best.getMembersList()) {
             merged.addMembers(freshest(member, answers));
         }
-        Set<Problem> problems = new LinkedHashSet<>(best.getProblemsList());
-        answers.forEach(answer -> problems.addAll(answer.getProblemsList()));
-        return merged.clearProblems().addAllProblems(problems).build();
+        // Agents of different versions report the same problem with different hints.
+        Map<List<String>, Problem> problems = new LinkedHashMap<>();
+        Stream.concat(Stream.of(best), answers.stream())
+                .flatMap(answer -> answer.getProblemsList().stream())
+                .forEach(problem -> problems.putIfAbsent(List.of(problem.getNode(), problem.getWhat()), problem));
+        return merged.clearProblems().addAllProblems(problems.values()).build();
     }
 
     /** The recorded member stays the best informed answer's; only what was heard of it is taken from others. */

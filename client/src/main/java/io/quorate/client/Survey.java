@@ -29,7 +29,7 @@ final class Survey {
     }
 
     /** An endpoint of the user's that did not answer, and why. */
-    record Silence(Endpoint endpoint, String reason) {
+    record Silence(Endpoint endpoint, String reason, boolean isLate) {
         @Override
         public String toString() {
             return endpoint + ": " + reason;
@@ -44,7 +44,7 @@ final class Survey {
 
         /** One that may yet answer: nothing speaks against it but the time. */
         boolean isAnybodyLate() {
-            return silent.stream().anyMatch(silence -> silence.reason().equals(CallEnd.LATE));
+            return silent.stream().anyMatch(Silence::isLate);
         }
 
         /** Every endpoint that did not answer with its reason, as one line. */
@@ -98,7 +98,11 @@ final class Survey {
     private static void add(Result result, Inquiry.Reply<ClusterStatus> reply, List<Endpoint> endpoints) {
         reply.message().ifPresentOrElse(status -> result.answers().add(new Answer(reply.endpoint(), status)), () -> {
             if (endpoints.contains(reply.endpoint())) {
-                result.silent().add(new Silence(reply.endpoint(), reply.end().reason()));
+                result.silent()
+                        .add(new Silence(
+                                reply.endpoint(),
+                                reply.end().reason(),
+                                reply.end().isLate()));
             }
         });
     }
@@ -106,7 +110,7 @@ final class Survey {
     private static void addSilent(Result result, List<Endpoint> outstanding, List<Endpoint> endpoints) {
         outstanding.stream()
                 .filter(endpoints::contains)
-                .forEach(endpoint -> result.silent().add(new Silence(endpoint, CallEnd.LATE)));
+                .forEach(endpoint -> result.silent().add(new Silence(endpoint, CallEnd.LATE, true)));
     }
 
     /** The members' addresses: the coordinator may be none of the endpoints that the user gave. */

@@ -55,9 +55,10 @@ class StatusChoiceTest {
     @Test
     void a_silent_endpoint_is_a_problem_unless_the_cluster_misses_that_node_too() {
         ClusterStatus status = Statuses.degraded().build();
-        Survey.Silence missed = new Survey.Silence(Endpoint.parse("127.0.0.3:7001"), "Connection refused");
-        Survey.Silence reachableForOthers = new Survey.Silence(Endpoint.parse("127.0.0.2:7001"), "no answer in time");
-        Survey.Silence strange = new Survey.Silence(Endpoint.parse("typo:7001"), "unknown host");
+        Survey.Silence missed = new Survey.Silence(Endpoint.parse("127.0.0.3:7001"), "Connection refused", false);
+        Survey.Silence reachableForOthers =
+                new Survey.Silence(Endpoint.parse("127.0.0.2:7001"), "no answer in time", true);
+        Survey.Silence strange = new Survey.Silence(Endpoint.parse("typo:7001"), "unknown host", false);
 
         ClusterStatus told = StatusChoice.withSilence(status, List.of(missed, reachableForOthers, strange));
 

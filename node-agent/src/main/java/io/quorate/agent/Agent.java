@@ -52,6 +52,7 @@ import io.quorate.agent.settings.SlotKeeper;
 import io.quorate.agent.time.ProcUptimeClock;
 import io.quorate.agent.transport.OwnTransport;
 import io.quorate.agent.upgrade.ServerUpgrade;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.ClusterLog;
@@ -179,7 +180,7 @@ public final class Agent implements AutoCloseable {
         PeerService peers = new PeerService(log, board, channels, answers(founding, log, board), group);
         founding.stopAnswering();
         openApi(List.of(peers, cluster, clients.service()));
-        openFor(clients, () -> new NodeSnapshots(identity(), exchange, clock, log), cluster.views());
+        openFor(clients, () -> new NodeSnapshots(identity(), exchange, clock, log, cluster.views()), cluster.views());
         opened(space).start(loop, () -> isServerStarting(log, exchange));
         opened(new HealthMonitor(self, health, cluster.views()::now, router, journal))
                 .start();
@@ -281,6 +282,7 @@ public final class Agent implements AutoCloseable {
         if (isEnded) {
             journal.note(Note.of(
                     log.applied().state().lastEpoch(),
+                    EventCode.FENCED,
                     "made sure that the cluster's PostgreSQL is down here: the lease's deadline had passed"));
         }
         return isEnded;

@@ -5,6 +5,7 @@ import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.process.PeriodicTask;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.LogStorage;
@@ -72,6 +73,7 @@ final class FormatKeeper implements AutoCloseable {
         if (outcome instanceof ProposalOutcome.Applied) {
             journal.note(Note.of(
                     state.lastEpoch(),
+                    EventCode.LOG_FORMAT_UPGRADED,
                     "every member knows format " + next.version()
                             + " of the log: the cluster uses it, and older agents cannot take part any more"));
         } else {

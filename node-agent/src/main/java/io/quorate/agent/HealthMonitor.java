@@ -8,6 +8,7 @@ import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.postgres.local.ServerHealth;
 import io.quorate.agent.process.PeriodicTask;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.log.Proposals;
@@ -111,7 +112,7 @@ final class HealthMonitor implements AutoCloseable {
         String what = "requests a switchover to " + target.get() + ", because the primary is out of disk space";
         LOG.atWarn().addKeyValue("node", self).addKeyValue("outcome", outcome).log(what);
         if (outcome.isApplied()) {
-            journal.note(Note.of(state.lastEpoch(), what));
+            journal.note(Note.of(state.lastEpoch(), EventCode.DISK_SWITCHOVER, what));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.agent;
 
 import io.quorate.agent.api.ApiIdentity;
+import io.quorate.agent.api.ClusterViews;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.http.NodeSnapshot;
 import io.quorate.agent.observation.LeaseView;
@@ -17,9 +18,11 @@ final class NodeSnapshots implements Supplier<NodeSnapshot> {
     private final StatusExchange exchange;
     private final LeaseClock clock;
     private final ClusterLog log;
+    private final ClusterViews views;
     private Optional<Instant> leaderSeen = Optional.empty();
 
-    NodeSnapshots(ApiIdentity identity, StatusExchange exchange, LeaseClock clock, ClusterLog log) {
+    NodeSnapshots(ApiIdentity identity, StatusExchange exchange, LeaseClock clock, ClusterLog log, ClusterViews views) {
+        this.views = views;
         this.identity = identity;
         this.exchange = exchange;
         this.clock = clock;
@@ -44,6 +47,7 @@ final class NodeSnapshots implements Supplier<NodeSnapshot> {
                 log.applied().state(),
                 leadership,
                 leaderSeen,
-                exchange.others());
+                exchange.others(),
+                views.vantage(false).switchoverPendingFor());
     }
 }

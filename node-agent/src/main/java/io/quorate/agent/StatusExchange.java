@@ -11,6 +11,7 @@ import io.quorate.agent.peer.PeerChannels;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.peer.StatusReporter;
 import io.quorate.agent.postgres.local.ServerArchive;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.log.LogStorage;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -85,10 +86,13 @@ final class StatusExchange implements StatusSink, AutoCloseable {
                         local.takesTls(),
                         local.archive().flatMap(ServerArchive::mark),
                         formats,
-                        Stream.concat(problems.get().stream(), reporter.troubles().stream())
+                        Stream.concat(
+                                        problems.get().stream().map(ProblemCode.AGENT_TLS_SETUP_FAILED::remark),
+                                        reporter.troubles().stream().map(ProblemCode.PEER_CONNECTION_FAILED::remark))
                                 .toList());
         own = Optional.of(local.loadReport()
                 .flatMap(LoadReport::warning)
+                .map(ProblemCode.LOAD_UNPROTECTED::remark)
                 .map(complete::withNote)
                 .orElse(complete));
         publishedAt = System.nanoTime();

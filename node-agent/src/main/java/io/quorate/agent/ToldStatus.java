@@ -7,6 +7,7 @@ import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.common.Operation;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.util.Map;
@@ -45,6 +46,7 @@ record ToldStatus(StatusSink agents, ServiceNotices notices, Supplier<Epoch> epo
         }
         return role
                 + status.operation()
+                        .map(Operation::text)
                         .orElseGet(() -> Wording.word(status.state()).replace('_', ' '));
     }
 }

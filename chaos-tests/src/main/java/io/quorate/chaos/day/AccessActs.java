@@ -2,6 +2,7 @@ package io.quorate.chaos.day;
 
 import static io.quorate.chaos.day.Place.DATABASE;
 
+import io.quorate.common.ProblemCode;
 import java.util.List;
 
 /** The application's role, and who may connect to which database. */
@@ -16,9 +17,9 @@ final class AccessActs {
                 database("app", "is closed", "ALLOW_CONNECTIONS false", "ALLOW_CONNECTIONS true")
                         .shutsClientsOut(),
                 database("postgres", "is closed", "ALLOW_CONNECTIONS false", "ALLOW_CONNECTIONS true")
-                        .tells("database postgres", "ALLOW_CONNECTIONS true"),
+                        .tells(ProblemCode.AGENT_LOGIN_REFUSED, "ALLOW_CONNECTIONS true"),
                 database("postgres", "lets nobody in", "CONNECTION LIMIT 0", "CONNECTION LIMIT -1")
-                        .tells("database postgres", "CONNECTION LIMIT -1"),
+                        .tells(ProblemCode.AGENT_LOGIN_REFUSED, "CONNECTION LIMIT -1"),
                 Act.at(
                                 DATABASE,
                                 "database postgres is renamed",
@@ -29,7 +30,7 @@ final class AccessActs {
                                         + " && sql 'ALTER DATABASE postgres_before ALLOW_CONNECTIONS true' template1")
                         .ended("is true || sql 'ALTER DATABASE postgres ALLOW_CONNECTIONS true' template1"
                                 + " || sql 'ALTER DATABASE postgres_before RENAME TO postgres' template1")
-                        .tells("database postgres"));
+                        .tells(ProblemCode.AGENT_LOGIN_REFUSED));
     }
 
     private static Act application(String what, String change, String back) {

@@ -1,6 +1,8 @@
 package io.quorate.chaos.day;
 
+import io.quorate.common.ProblemCode;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One thing that a DBA does.
@@ -8,7 +10,7 @@ import java.util.List;
  * @param name for people and tables
  * @param does a script for a shell on a host, as PostgreSQL's account, which knows what {@link ShellWords} defines
  * @param ends a script that is tried until it succeeds: it takes the act back, or asks whether the agents have. Empty where nothing is left
- * @param told words that the problems of the cluster's status have to have while it lasts, because a person has to do something
+ * @param told problem codes, parameter names or SQL that the problems of the cluster's status have to have while it lasts, because a person has to do something
  * @param keepsClients that clients are expected to go on writing while it lasts
  * @param bearsLoss that another host is expected to take over while it lasts
  */
@@ -40,6 +42,12 @@ public record Act(
 
     Act tells(String... words) {
         return new Act(name, place, does, ends, List.of(words), keepsClients, bearsLoss);
+    }
+
+    /** Expects a problem with this code, and the given names or values in the problems. */
+    Act tells(ProblemCode code, String... values) {
+        return tells(Stream.concat(Stream.of("[" + code.id() + "]"), Stream.of(values))
+                .toArray(String[]::new));
     }
 
     /** Clients that come now are turned away, as the DBA wanted. */

@@ -4,6 +4,7 @@ import static io.quorate.chaos.day.Place.DATABASE;
 import static io.quorate.chaos.day.Place.PRIMARY;
 import static io.quorate.chaos.day.Place.STANDBY;
 
+import io.quorate.common.ProblemCode;
 import java.util.List;
 
 /** What a server has to do besides, and who is in its way. */
@@ -63,6 +64,6 @@ final class LoadActs {
                         .ended("[ ! -p /tmp/pipe ] || timeout 1 sh -c 'echo >/tmp/pipe'; rm -f /tmp/pipe; leave"),
                 Act.at(STANDBY, "the replay of a standby is paused", "sql 'SELECT pg_wal_replay_pause()'")
                         .ended("is 'NOT pg_is_in_recovery()' || sql 'SELECT pg_wal_replay_resume()'")
-                        .tells("replay is paused"));
+                        .tells(ProblemCode.REPLAY_PAUSED));
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.chaos.day;
 import static io.quorate.chaos.day.Place.DATABASE;
 import static io.quorate.chaos.day.Place.STANDBY;
 
+import io.quorate.common.ProblemCode;
 import java.util.List;
 
 /** What clusterctl is for. */
@@ -26,10 +27,10 @@ final class PlannedActs {
                         .ended("rm -rf /pg/data.moved-*"),
                 Act.at(STANDBY, "a standby is in maintenance", "ctl member set \"$(hostname)\" --maintenance on")
                         .ended("ctl member set \"$(hostname)\" --maintenance off")
-                        .tells("is in maintenance"),
+                        .tells(ProblemCode.MAINTENANCE),
                 Act.at(DATABASE, "the cluster is paused", "ctl pause")
                         .ended("ctl resume")
-                        .tells("paused")
+                        .tells(ProblemCode.PAUSED)
                         .holdsFailover(),
                 // What ends an act is repeated until it succeeds, and --reset refuses what is not set any more.
                 Act.at(

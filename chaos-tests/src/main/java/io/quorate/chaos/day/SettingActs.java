@@ -4,6 +4,7 @@ import static io.quorate.chaos.day.Place.EVERY_SERVER;
 import static io.quorate.chaos.day.Place.PRIMARY;
 import static io.quorate.chaos.day.Place.STANDBY;
 
+import io.quorate.common.ProblemCode;
 import java.util.List;
 
 /** PostgreSQL's settings, past {@code clusterctl settings}. */
@@ -24,13 +25,13 @@ final class SettingActs {
                                 "ALTER SYSTEM empties synchronous_standby_names",
                                 alter("synchronous_standby_names", ""))
                         .rightAgainWhen("current_setting('synchronous_standby_names') <> ''")
-                        .tells("took back synchronous_standby_names"),
+                        .tells(ProblemCode.SETTING_REVERTED, "synchronous_standby_names"),
                 Act.at(
                                 STANDBY,
                                 "ALTER SYSTEM has a standby follow a stranger",
                                 alter("primary_conninfo", "host=192.0.2.1 user=nobody"))
                         .rightAgainWhen("current_setting('primary_conninfo') NOT LIKE '%192.0.2.1%'")
-                        .tells("took back primary_conninfo"),
+                        .tells(ProblemCode.SETTING_REVERTED, "primary_conninfo"),
                 free(PRIMARY, "log_destination", "csvlog"),
                 free(PRIMARY, "lc_messages", "POSIX"),
                 free(STANDBY, "max_standby_streaming_delay", "-1"),
@@ -55,7 +56,7 @@ final class SettingActs {
     private static Act owned(Place place, String name, String value, String before) {
         return Act.at(place, "ALTER SYSTEM sets " + name + " " + value + " on " + place, alter(name, value))
                 .rightAgainWhen("current_setting('" + name + "') = '" + before + "'")
-                .tells("took back " + name);
+                .tells(ProblemCode.SETTING_REVERTED, name);
     }
 
     /** The DBA's own affair. */

@@ -127,7 +127,7 @@ record ActDone(Act act) implements Nemesis {
     }
 
     private static String text(Problem problem) {
-        return problem.getNode() + ": " + problem.getWhat() + " -> " + problem.getRemedy();
+        return problem.getNode() + ": [" + problem.getCode() + "] " + problem.getWhat() + " -> " + problem.getRemedy();
     }
 
     private static boolean await(Duration limit, BooleanSupplier wish) {

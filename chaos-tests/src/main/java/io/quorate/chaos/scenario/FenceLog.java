@@ -3,6 +3,7 @@ package io.quorate.chaos.scenario;
 import io.quorate.chaos.history.Recorder;
 import io.quorate.chaos.lab.Lab;
 import io.quorate.chaos.report.HostLane.Fence;
+import io.quorate.common.LegacyText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -13,15 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * When the guards of each host ended PostgreSQL, by their own logs, for the picture. They tell the time since this machine was booted,
  * which all containers share. A log ends with its host: {@link #look} is to be called when all of them run.
  */
 final class FenceLog {
-    private static final Pattern FENCED =
-            Pattern.compile("(guard \\d) \\(\\d+\\) at boot time (\\d+) cs: deadline passed.*");
+
     /** One guard is over with its work long before it can have more. */
     private static final Duration SAME = Duration.ofMillis(500);
 
@@ -45,12 +44,16 @@ final class FenceLog {
         long bootTime = bootTime();
         for (int i = 0; i < logs.size(); i++) {
             String host = lab.hosts().get(i).name();
-            logs.get(i).lines().map(FENCED::matcher).filter(Matcher::matches).forEach(fenced -> {
-                long units = bootTime - Long.parseLong(fenced.group(2));
-                Fence fence =
-                        new Fence(now - UNIT.multipliedBy(units).toNanos(), fenced.group(1) + ": the lease was over");
-                add(host, fence);
-            });
+            logs.get(i)
+                    .lines()
+                    .map(LegacyText.GUARD_FENCED::matcher)
+                    .filter(Matcher::matches)
+                    .forEach(fenced -> {
+                        long units = bootTime - Long.parseLong(fenced.group(2));
+                        Fence fence = new Fence(
+                                now - UNIT.multipliedBy(units).toNanos(), fenced.group(1) + ": the lease was over");
+                        add(host, fence);
+                    });
         }
     }
 

@@ -2,6 +2,7 @@ package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Figure;
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.common.LegacyText;
 import io.quorate.common.status.BackupState;
 import io.quorate.proto.v1.ArchiverFigures;
 import io.quorate.proto.v1.CheckNodeReply;
@@ -29,7 +30,7 @@ final class AgentChecks {
             return WITNESS;
         }
         if (!reply.hasGuards()) {
-            return unknown(reply, "guards");
+            return unknown(reply, LegacyText.CHECK_GUARDS);
         }
         boolean isHolder = status.hasLease() && status.getLease().getHolder().equals(reply.getNode());
         return switch (reply.getGuards()) {
@@ -61,7 +62,7 @@ final class AgentChecks {
     static Judgement raft(CheckNodeReply reply, Collection<RaftFigures> all, Thresholds thresholds) {
         RaftFigures raft = reply.getRaft();
         if (!reply.hasRaft()) {
-            return unknown(reply, "raft");
+            return unknown(reply, LegacyText.CHECK_RAFT);
         }
         if (raft.getLeader().isEmpty()) {
             return Judgement.critical("knows no leader in term " + raft.getTerm());
@@ -143,12 +144,12 @@ final class AgentChecks {
         if (reply.getWitness()) {
             return WITNESS;
         }
-        return reply.hasServer() ? judge.apply(reply) : unknown(reply, "server");
+        return reply.hasServer() ? judge.apply(reply) : unknown(reply, LegacyText.CHECK_SERVER);
     }
 
     static Judgement disk(CheckNodeReply reply, Thresholds thresholds) {
         if (reply.getDisksCount() == 0) {
-            return unknown(reply, "disks");
+            return unknown(reply, LegacyText.CHECK_DISKS);
         }
         List<Figure> figures = new ArrayList<>();
         List<Verdict> verdicts = new ArrayList<>();
@@ -176,10 +177,9 @@ final class AgentChecks {
     }
 
     private static Judgement unknown(CheckNodeReply reply, String what) {
-        String prefix = what + ": ";
+
         return Judgement.unknown(reply.getUnknownList().stream()
-                .filter(text -> text.startsWith(prefix))
-                .map(text -> text.substring(prefix.length()))
+                .flatMap(entry -> LegacyText.checkFailureReason(what, entry).stream())
                 .findFirst()
                 .orElse("its agent does not tell"));
     }

@@ -1,6 +1,7 @@
 package io.quorate.client.render;
 
 import io.quorate.client.render.TextTable.Cell;
+import io.quorate.common.EventCode;
 import io.quorate.proto.v1.LoggedDecision;
 import io.quorate.proto.v1.NumberedDecision;
 import java.io.IOException;
@@ -62,7 +63,7 @@ public record DecisionText(Style style, LongFunction<String> clock) {
                     .append(what(decision))
                     .append(rule)
                     .append('\n');
-            decision.getFactsList()
+            EventCode.withoutCode(decision.getFactsList())
                     .forEach(fact -> text.append("      ").append(fact).append('\n'));
         }
         return text.toString();
@@ -93,8 +94,11 @@ public record DecisionText(Style style, LongFunction<String> clock) {
         json.field("node", decision.getNode());
         json.field("epoch", decision.getEpoch());
         json.field("rule", Words.orNull(decision.getRule()));
+        boolean hasCode =
+                decision.getRule().isEmpty() && decision.getRequestedBy().isEmpty();
+        json.field("code", hasCode ? EventCode.idOf(decision.getWhat(), decision.getFactsList()) : null);
         json.field("what", decision.getWhat());
-        json.texts("facts", decision.getFactsList());
+        json.texts("facts", EventCode.withoutCode(decision.getFactsList()));
         json.field("requested_by", Words.orNull(decision.getRequestedBy()));
     }
 }

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -47,12 +48,13 @@ public final class PluginLine {
         return SERVICE + " " + verdict.name() + ": " + clean + (figures.isEmpty() ? "" : " | " + figures) + "\n";
     }
 
+    private record Reason(Optional<String> node, String text) {}
+
     /** What has one reason is told once: all checks of a node whose agent is gone. */
     private static String sentences(List<Finding> findings) {
-        Map<String, String> checksByReason = new LinkedHashMap<>();
+        Map<Reason, String> checksByReason = new LinkedHashMap<>();
         for (Finding finding : findings) {
-            String reason =
-                    finding.node().orElse("") + ": " + finding.judgement().text();
+            Reason reason = new Reason(finding.node(), finding.judgement().text());
             String first = finding.node().map(name -> name + " ").orElse("");
             checksByReason.merge(
                     reason,
@@ -60,8 +62,7 @@ public final class PluginLine {
                     (checks, more) -> checks + ", " + finding.check().word());
         }
         return checksByReason.entrySet().stream()
-                .map(each ->
-                        each.getValue() + each.getKey().substring(each.getKey().indexOf(": ")))
+                .map(each -> each.getValue() + ": " + each.getKey().text())
                 .collect(Collectors.joining("; "));
     }
 

@@ -1,6 +1,6 @@
 package io.quorate.client.render;
 
-import io.quorate.client.view.ProblemList;
+import io.quorate.common.status.ProblemList;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Problem;
 import java.util.List;

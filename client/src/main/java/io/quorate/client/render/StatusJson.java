@@ -1,12 +1,15 @@
 package io.quorate.client.render;
 
-import io.quorate.client.view.ProblemList;
+import io.quorate.common.Operation;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.NodeRemarks;
+import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Problem;
 import io.quorate.proto.v1.Switchover;
 import io.quorate.proto.v1.SyncMember;
@@ -46,7 +49,7 @@ public final class StatusJson {
         writeLease(json, status);
         json.array("members", members -> {
             for (MemberStatus member : status.getMembersList()) {
-                members.object(fields -> writeMember(fields, MemberView.of(member)));
+                members.object(fields -> writeMember(fields, MemberView.of(member), member.getStatus()));
             }
         });
         writeSwitchover(json, status);
@@ -105,7 +108,7 @@ public final class StatusJson {
         });
     }
 
-    private static void writeMember(JsonText json, MemberView member) throws IOException {
+    private static void writeMember(JsonText json, MemberView member, NodeStatus status) throws IOException {
         json.field("name", member.name());
         json.field("role", member.role().word());
         json.text("state", member.state().map(MemberState::word));
@@ -116,7 +119,15 @@ public final class StatusJson {
         json.text("endpoint", member.endpoint());
         json.text("postgres", member.postgres());
         json.text("operation", member.operation());
+        json.text(
+                "operation_code",
+                member.operation()
+                        .flatMap(text -> NodeRemarks.operation(status))
+                        .map(Operation::id));
         json.text("cause", member.cause());
+        json.text(
+                "cause_code",
+                member.cause().map(text -> NodeRemarks.withCode(status, text).id()));
     }
 
     private static void writeSwitchover(JsonText json, ClusterStatus status) throws IOException {
@@ -167,5 +178,8 @@ public final class StatusJson {
         json.field("node", Words.orNull(problem.getNode()));
         json.field("what", problem.getWhat());
         json.field("remedy", Words.orNull(problem.getRemedy()));
+        json.field("code", problem.getCode());
+        json.field("severity", problem.getSeverity());
+        json.texts("commands", problem.getCommandsList());
     }
 }

@@ -1,13 +1,11 @@
 package io.quorate.client.render;
 
 import io.quorate.common.Durations;
+import io.quorate.common.LegacyText;
 import io.quorate.proto.v1.SwitchoverProgress;
 
 /** What a switchover or failover says while it runs, and what came of it. */
 public final class SwitchoverText {
-
-    /** An agent puts this into the detail. The target may have been promoted all the same, by a failover. */
-    private static final String LEASE_EXPIRED = " expired during the switchover";
 
     private final String command;
     private final boolean isDryRun;
@@ -38,8 +36,9 @@ public final class SwitchoverText {
         String after = last.getElapsedMs() > 0 ? " after " + Durations.formatSeconds(last.getElapsedMs()) : "";
         if (last.getSucceeded()) {
             return command + " done" + after + ": " + last.getPrimary() + " is primary, epoch " + last.getEpoch()
-                    + (detail.contains(LEASE_EXPIRED)
-                            ? "; the old primary was killed, because its lease" + LEASE_EXPIRED
+                    // The target may have been promoted all the same, by a failover.
+                    + (LegacyText.hasLeaseExpired(detail)
+                            ? "; the old primary was killed, because its lease" + LegacyText.LEASE_EXPIRED_IN_SWITCHOVER
                             : "")
                     + (last.getMissingCount() == 0
                             ? ""

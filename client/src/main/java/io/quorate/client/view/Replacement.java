@@ -1,18 +1,19 @@
 package io.quorate.client.view;
 
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.NodeRemarks;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
-import io.quorate.proto.v1.Problem;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** How far a node is that clones its data anew. */
 public final class Replacement {
-    /** Agents of older versions say it without "failed", and list it by itself. */
-    private static final Pattern CLONING_FAILED = Pattern.compile("^(does not stream: )?cloning( failed)?: ");
 
     private Replacement() {}
 
@@ -31,14 +32,22 @@ public final class Replacement {
         if (isReplaced && view.isIn(MemberState.STREAMING)) {
             return Optional.empty();
         }
-        String problems = status.getProblemsList().stream()
-                .filter(problem -> problem.getNode().equals(node))
-                .map(Problem::getWhat)
-                .filter(what -> CLONING_FAILED.matcher(what).find())
-                .map(what -> "; " + what.substring(what.indexOf("cloning")))
-                .collect(Collectors.joining());
+        String problems =
+                cloneFailures(status, member.get()).map(what -> "; " + what).collect(Collectors.joining());
         return Optional.of(
                 node + " is " + view.state().map(MemberState::word).orElse("in a state that is not known") + problems);
+    }
+
+    /** Returns why cloning failed, from the node's own status or from the problem list of an earlier version. */
+    private static Stream<String> cloneFailures(ClusterStatus status, MemberStatus member) {
+        Stream<String> reported = NodeRemarks.all(member.getStatus()).stream()
+                .filter(remark -> member.getReachable() && remark.code() == ProblemCode.CLONE_FAILED)
+                .map(Remark::text);
+        Stream<String> withoutCode = status.getProblemsList().stream()
+                .filter(problem -> problem.getCode().isEmpty()
+                        && problem.getNode().equals(member.getMember().getName()))
+                .flatMap(problem -> LegacyText.cloneFailure(problem.getWhat()).stream());
+        return Stream.concat(reported, withoutCode).distinct();
     }
 
     /** Whether the node does something else than to clone, and still has the data that it was to give up. */

@@ -117,7 +117,7 @@ class RestoreIT {
                             .json()
                             .path("problems")
                             .toString())
-                    .contains("the WAL archive takes nothing", "archive_command: mend that");
+                    .contains("the WAL archive takes nothing", "fix the error of archive_command");
             assertThat(cluster.run("clusterctl", "check", "--nagios", "archive").stdout())
                     .contains("WARNING", "the archive lacks");
             String before = backups.sql("SELECT now()");

@@ -8,11 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.client.render.StatusTable;
 import io.quorate.client.render.Style;
-import io.quorate.client.view.ProblemList;
 import io.quorate.common.LegacyText;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.EpochBegin;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.ProblemList;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Durability;
@@ -134,11 +134,11 @@ class PageAndStatusTest {
                         .getOrDefault(
                                 writes,
                                 "Writes are unavailable: " + page.path("detail").asText()));
-        assertThat(rows(page.path("problems"), "node", "what", "remedy"))
+        assertThat(rows(page.path("problems"), "node", "code", "remedy"))
                 .isEqualTo(ProblemList.of(status).stream()
                         // The page has that as its headline.
-                        .filter(problem -> !problem.getWhat().startsWith("no majority confirmed"))
-                        .map(problem -> problem.getNode() + "|" + problem.getWhat() + "|" + problem.getRemedy())
+                        .filter(problem -> !problem.getCode().equals("status_unconfirmed"))
+                        .map(problem -> problem.getNode() + "|" + problem.getCode() + "|" + problem.getRemedy())
                         .toList());
         assertThat(rows(page.path("nodes"), "name", "role", "state", "timeline", "lag_bytes"))
                 .isEqualTo(status.getMembersList().stream()

@@ -4,6 +4,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.postgres.ServerFigures;
 import io.quorate.agent.scheduling.ProtectionMethod;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;
 import io.quorate.consensus.model.NodeId;
@@ -63,9 +64,9 @@ public final class CheckCalls {
                 .setRaft(raft());
         watched.flatMap(each -> each.load().get()).map(CheckCalls::toProto).ifPresent(reply::setProtection);
         return CompletableFuture.allOf(
-                        found(Optional.of(disks), "disks", reply, reply::addAllDisks),
-                        found(guards, "guards", reply, reply::setGuards),
-                        found(server, "server", reply, figures -> tell(figures, reply)))
+                        found(Optional.of(disks), LegacyText.CHECK_DISKS, reply, reply::addAllDisks),
+                        found(guards, LegacyText.CHECK_GUARDS, reply, reply::setGuards),
+                        found(server, LegacyText.CHECK_SERVER, reply, figures -> tell(figures, reply)))
                 .thenApply(all -> reply.setTookMs(
                                 Duration.ofNanos(System.nanoTime() - arrived).toMillis())
                         .setClockMs(System.currentTimeMillis())
@@ -80,7 +81,7 @@ public final class CheckCalls {
                         if (failure == null) {
                             teller.accept(value);
                         } else {
-                            reply.addUnknown(what + ": " + reason(failure));
+                            reply.addUnknown(LegacyText.checkFailure(what, reason(failure)));
                         }
                     }
                     return reply;

@@ -9,6 +9,7 @@ import io.quorate.agent.identity.IdentityException;
 import io.quorate.agent.identity.Invitation;
 import io.quorate.agent.identity.MemberLife;
 import io.quorate.agent.transport.CallerGate;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -100,7 +101,7 @@ public final class Newcomers {
     }
 
     private RuntimeException lacking(String what) {
-        return Refusals.refused(node + ", which is asked, lacks what a new node needs: " + what);
+        return Refusals.refused(node + ", which is asked, " + LegacyText.LACKS_JOIN_DATA + what);
     }
 
     public static Equipment with(Equipment.Builder secrets, Collection<Member> members) {

@@ -3,6 +3,7 @@ package io.quorate.agent.api;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
@@ -45,7 +46,7 @@ final class Refusals {
     /** Submitted; whether it was or will be done is not known. */
     static StatusRuntimeException unknown(String why) {
         return Status.DEADLINE_EXCEEDED
-                .withDescription("outcome unknown: " + why)
+                .withDescription(LegacyText.OUTCOME_UNKNOWN + why)
                 .asRuntimeException();
     }
 

@@ -2,13 +2,13 @@ package io.quorate.agent.api;
 
 import io.quorate.agent.decision.operator.AnswerSource;
 import io.quorate.agent.decision.operator.Finding;
-import io.quorate.agent.decision.operator.Harm;
 import io.quorate.agent.decision.operator.NextPrimary;
 import io.quorate.agent.decision.operator.ProblemFinder;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.NodeStatusCodec;
+import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.Promotions;
 import io.quorate.consensus.codec.DecisionCodec;
 import io.quorate.consensus.codec.MemberCodec;
@@ -138,11 +138,11 @@ public final class StatusAnswer {
     }
 
     private static Problem problem(Finding finding) {
-        return Problem.newBuilder()
-                .setNode(finding.node().map(NodeId::name).orElse(""))
-                .setWhat(finding.what())
-                .setRemedy(finding.remedy())
-                .setNote(finding.harm() == Harm.NOTE)
-                .build();
+        return ProblemList.problem(
+                finding.node().map(NodeId::name).orElse(""),
+                finding.code(),
+                finding.harm(),
+                finding.what(),
+                finding.hint());
     }
 }

@@ -4,7 +4,8 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
-import io.quorate.agent.observation.SwitchoverActivity;
+import io.quorate.common.LegacyText;
+import io.quorate.common.Operation;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.FinishedSwitchover;
 import io.quorate.consensus.model.Lease;
@@ -65,15 +66,16 @@ final class SwitchoverStory {
 
     /** Describes the ending. An old primary that could not renew its lease often could not record that as the reason either. */
     String outcome(FinishedSwitchover ending) {
-        return hasLeaseExpired && !ending.detail().contains(SwitchoverActivity.LEASE_EXPIRED)
+        return hasLeaseExpired && !LegacyText.hasLeaseExpired(ending.detail())
                 ? ending.detail() + "; the lease of "
-                        + switchover.from().map(NodeId::name).orElse("the primary") + SwitchoverActivity.LEASE_EXPIRED
+                        + switchover.from().map(NodeId::name).orElse("the primary")
+                        + LegacyText.LEASE_EXPIRED_IN_SWITCHOVER
                 : ending.detail();
     }
 
     /** Returns the primary after the ending. The Raft log names the old primary for a few seconds after its lease has expired locally. */
     Optional<NodeId> primaryAfter(ClusterView view, FinishedSwitchover ending) {
-        boolean isFenced = ending.detail().contains(SwitchoverActivity.LEASE_EXPIRED);
+        boolean isFenced = LegacyText.hasLeaseExpired(ending.detail());
         return primary(view).filter(node -> !(isFenced && isHeldAsBefore(view, node)));
     }
 
@@ -99,8 +101,10 @@ final class SwitchoverStory {
     /** What the old primary says that it is doing, as long as it holds the lease. */
     private Optional<Phase> stopping(ClusterView view) {
         Optional<NodeId> old = switchover.from().filter(from -> isHeldAsBefore(view, from));
-        String operation =
-                old.flatMap(view::fresh).flatMap(NodeStatus::operation).orElse("");
+        String operation = old.flatMap(view::fresh)
+                .flatMap(NodeStatus::operation)
+                .map(Operation::text)
+                .orElse("");
         if (operation.isEmpty() || operation.equals(lastOperation)) {
             return Optional.empty();
         }

@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.RepositoryHealth;
 import io.quorate.agent.postgres.local.ServerBackups;
 import io.quorate.agent.process.DaemonThreads;
 import io.quorate.agent.process.PeriodicTask;
+import io.quorate.common.Remark;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -183,7 +184,7 @@ public final class BackupSchedule implements AutoCloseable {
                 repository.findings(proved, backups.alarm().isPresent(), now);
         Map<BackupAlarm, String> alarms = alarms(duties, findings, proved, now);
         alarms.putAll(dumps.alarms(ofDumps, now));
-        List<String> notes =
+        List<Remark> notes =
                 Stream.concat(findings.notes().stream(), dumps.notes().stream()).toList();
         tell(duties, plan.isPresent(), own, alarms, notes, now);
     }
@@ -222,7 +223,7 @@ public final class BackupSchedule implements AutoCloseable {
             boolean areWanted,
             Optional<Instant> proved,
             Map<BackupAlarm, String> alarms,
-            List<String> notes,
+            List<Remark> notes,
             Instant now) {
         Optional<Stock> stock = repository.stock();
         RepositoryReport seen = repository.report(duties, now);
@@ -247,7 +248,7 @@ public final class BackupSchedule implements AutoCloseable {
         server.report(
                 report,
                 alarms.entrySet().stream()
-                        .map(each -> each.getKey().problem(each.getValue()))
+                        .map(each -> each.getKey().remark(each.getValue()))
                         .toList(),
                 notes);
     }

@@ -1,9 +1,10 @@
 package io.quorate.agent.backup;
 
 import io.quorate.agent.observation.BackupAlarm;
-import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.postgres.DumpPlan;
 import io.quorate.agent.postgres.local.ServerBackups;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -97,8 +98,10 @@ final class DumpSchedule implements AutoCloseable {
     }
 
     /** Names the databases that the newest complete dump omits. */
-    List<String> notes() {
-        return omissions.stream().map(line -> Remarks.NOT_DUMPED + line).toList();
+    List<Remark> notes() {
+        return omissions.stream()
+                .map(line -> ProblemCode.DATABASE_NOT_DUMPED.remark("the newest dump omits " + line))
+                .toList();
     }
 
     /** Returns when the newest complete dump began. */

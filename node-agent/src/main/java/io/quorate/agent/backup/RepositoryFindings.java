@@ -1,13 +1,14 @@
 package io.quorate.agent.backup;
 
 import io.quorate.agent.observation.BackupAlarm;
-import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.postgres.ArchiveGap;
 import io.quorate.agent.postgres.RepositoryContents;
 import io.quorate.agent.postgres.RepositoryHealth;
 import io.quorate.agent.postgres.RepositoryHealth.Detected;
 import io.quorate.agent.postgres.StoredBackup;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -18,7 +19,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** The alarms and notes that follow from an inspection of the repository. Pure. */
-record RepositoryFindings(Map<BackupAlarm, String> alarms, List<String> notes) {
+record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
     private static final int MAX_GAPS_NAMED = 3;
 
     /**
@@ -28,7 +29,7 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<String> notes) {
     static RepositoryFindings of(
             RepositoryHealth health, Optional<Instant> verified, boolean areBackupsFailing, Instant now) {
         Map<BackupAlarm, String> alarms = new EnumMap<>(BackupAlarm.class);
-        List<String> notes = new ArrayList<>();
+        List<Remark> notes = new ArrayList<>();
         List<StoredBackup> all = health.contents().backups();
         health.damage().ifPresent(damage -> alarms.put(BackupAlarm.BACKUP_DAMAGED, damage));
         boolean isNewestIncomplete = !all.isEmpty()
@@ -65,12 +66,16 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<String> notes) {
         describe(health, isOpen).ifPresent(gaps -> alarms.put(BackupAlarm.ARCHIVE_GAP, gaps));
         describe(health, isOpen.or(isAcknowledged).negate())
                 .ifPresent(gaps -> alarms.put(BackupAlarm.PAST_ARCHIVE_GAP, gaps));
-        describe(health, isAcknowledged).ifPresent(gaps -> notes.add(BackupAlarm.PAST_ARCHIVE_GAP.problem(gaps)));
+        describe(health, isAcknowledged)
+                .ifPresent(gaps -> notes.add(
+                        ProblemCode.ARCHIVE_GAP_ACKNOWLEDGED.remark(BackupAlarm.PAST_ARCHIVE_GAP.problem(gaps))));
         health.lostBackup()
                 .filter(lost -> !isLossAcknowledged(health, verified))
                 .ifPresent(lost -> alarms.put(BackupAlarm.REPOSITORY_OUTDATED, lost.fault() + " is no longer in it"));
         health.externalHost()
-                .ifPresent(host -> notes.add(Remarks.EXTERNAL_BACKUPS + host + "; Quorate monitors and verifies them"));
+                .ifPresent(host -> notes.add(
+                        ProblemCode.EXTERNAL_BACKUPS.remark("backups are started and expired on repository host " + host
+                                + "; Quorate monitors and verifies them")));
         return new RepositoryFindings(alarms, notes);
     }
 

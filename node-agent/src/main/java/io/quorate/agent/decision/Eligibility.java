@@ -5,6 +5,9 @@ import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -12,6 +15,7 @@ import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** What speaks against one member as the next primary, whatever WAL it holds. How far that goes is the matter of {@link Candidacy}. */
@@ -24,6 +28,17 @@ public final class Eligibility {
     private static final String FOREIGN = "holds the data of another cluster";
     private static final String FORMER = "holds data that the cluster has replaced";
     private static final String BROUGHT = "holds data that are not the cluster's";
+
+    /** Lists the obstacles that a node reports itself and that {@link #ofServer} also derives from its status. */
+    private static final Map<ProblemCode, String> ALSO_DERIVED = Map.of(
+            ProblemCode.REPLAY_PAUSED,
+            REPLAY_PAUSED,
+            ProblemCode.REJOIN_UNFINISHED,
+            UNFINISHED,
+            ProblemCode.DATA_FOREIGN,
+            FOREIGN,
+            ProblemCode.DATA_REPLACED,
+            FORMER);
 
     private Eligibility() {}
 
@@ -47,31 +62,35 @@ public final class Eligibility {
         status.flatMap(NodeStatus::replayDelay)
                 .filter(late -> !wasLastHolder(view, node))
                 .ifPresent(late -> found.add(Obstacle.waivable(
-                        "replays with a delay",
-                        node + " replays " + late + " late (recovery_min_apply_delay): it is never chosen")));
+                        "replays with a delay", node + " " + LegacyText.replayDelay(late) + ": it is never chosen")));
         status.ifPresent(said -> found.addAll(ofStatus(view, said)));
         return List.copyOf(found);
     }
 
     /** What a node sees on its own server that speaks against promoting it; its status says so. */
-    public static Optional<String> ofItself(ServerObservation server, ClusterState state) {
+    public static Optional<Remark> ofItself(ServerObservation server, ClusterState state) {
         Optional<Long> systemIdentifier = state.systemIdentifier();
         if (server.systemIdentifier().filter(state.formerSystems()::contains).isPresent()) {
-            return Optional.of(FORMER);
+            return Optional.of(ProblemCode.DATA_REPLACED.remark(FORMER));
         }
         if (server.process() == ServerProcess.FOREIGN) {
-            return Optional.of(isOther(server.systemIdentifier(), systemIdentifier) ? FOREIGN : BROUGHT);
+            return Optional.of(
+                    isOther(server.systemIdentifier(), systemIdentifier)
+                            ? ProblemCode.DATA_FOREIGN.remark(FOREIGN)
+                            : ProblemCode.DATA_UNMANAGED.remark(BROUGHT));
         }
         if (server.isReplayPaused()) {
-            return Optional.of(REPLAY_PAUSED);
+            return Optional.of(ProblemCode.REPLAY_PAUSED.remark(REPLAY_PAUSED));
         }
         if (server.process() == ServerProcess.REFUSING) {
-            return Optional.of(REFUSING);
+            return Optional.of(ProblemCode.AGENT_LOGIN_REFUSED.remark(REFUSING));
         }
         if (server.dataDirectory() == DataDirectory.UNFINISHED && systemIdentifier.isPresent()) {
-            return Optional.of(UNFINISHED);
+            return Optional.of(ProblemCode.REJOIN_UNFINISHED.remark(UNFINISHED));
         }
-        return isOther(server.systemIdentifier(), systemIdentifier) ? Optional.of(FOREIGN) : Optional.empty();
+        return isOther(server.systemIdentifier(), systemIdentifier)
+                ? Optional.of(ProblemCode.DATA_FOREIGN.remark(FOREIGN))
+                : Optional.empty();
     }
 
     /**
@@ -119,8 +138,9 @@ public final class Eligibility {
         List<Obstacle> all = new ArrayList<>();
         status.notElectable()
                 .filter(reason ->
-                        seen.stream().noneMatch(obstacle -> obstacle.what().equals(reason)))
-                .map(reason -> Obstacle.firm(reason, status.node() + " cannot take over: " + reason))
+                        seen.stream().noneMatch(obstacle -> obstacle.what().equals(ALSO_DERIVED.get(reason.code()))))
+                .map(Remark::text)
+                .map(reason -> Obstacle.firm(reason, status.node() + " " + LegacyText.CANNOT_TAKE_OVER + reason))
                 .ifPresent(all::add);
         all.addAll(seen);
         return all;

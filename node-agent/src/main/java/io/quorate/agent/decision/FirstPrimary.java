@@ -6,6 +6,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.common.LegacyText;
+import io.quorate.common.Remark;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.model.Member;
@@ -74,9 +75,10 @@ public final class FirstPrimary {
     }
 
     private static Optional<ClusterAction> grant(ClusterView view, NodeId node, String why) {
-        Optional<String> refusal = view.fresh(node).flatMap(NodeStatus::notElectable);
+        Optional<Remark> refusal = view.fresh(node).flatMap(NodeStatus::notElectable);
         if (refusal.isPresent()) {
-            return Optional.of(new Wait(node + " cannot be the first primary: " + refusal.get()));
+            return Optional.of(new Wait(node + " " + LegacyText.CANNOT_BE_FIRST_PRIMARY
+                    + refusal.get().text()));
         }
         return Optional.of(
                 new Propose(new GrantLease(node, view.state().lastEpoch().next(), new Evidence.FirstPrimary(), why)));

@@ -1,5 +1,6 @@
 package io.quorate.agent.decision;
 
+import io.quorate.common.Hint;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.Promises;
 import io.quorate.consensus.model.ClusterState;
@@ -111,8 +112,10 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         String why = "the data of " + Wording.list(copies)
                 + " were copied or replaced: nobody can tell whether they hold every acknowledged write";
         return Obstacle.waivable(what, isEach ? why : tooFew(recorded, promised) + "; " + why)
-                .withWay("if all nodes were moved by copying them, 'clusterctl failover --to " + candidate.node()
-                        + "' opens the cluster");
+                .withWay(Hint.of(
+                        "if all nodes were moved by copying them, 'clusterctl failover --to " + candidate.node()
+                                + "' opens the cluster",
+                        "clusterctl failover --to " + candidate.node()));
     }
 
     private String tooFew(SyncReplication recorded, Set<NodeId> promised) {

@@ -1,6 +1,7 @@
 package io.quorate.agent.fencing;
 
 import io.quorate.agent.observation.LeaseReport;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.LeaseArithmetic;
 import java.time.Duration;
@@ -83,7 +84,7 @@ public final class LeaseMargin {
         GuardStopTime known = stopTime.get();
         if (!known.isTried()) {
             return Optional.of(known.failure()
-                    .map(reason -> "its guard could not be tried: " + reason)
+                    .map(reason -> "its guard " + LegacyText.NOT_TESTED + reason)
                     .orElse("its guard has not been tried yet"));
         }
         Duration margin = effective(settings.leaseDuration(), settings.leaseMargin());

@@ -1,6 +1,5 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.scheduling.ProtectionMethod;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,8 +18,8 @@ public record LoadReport(Optional<ProtectionMethod> method, int processes, Durat
         long seconds = stopTime.plusMillis(999).toSeconds();
         return method.isPresent()
                 ? Optional.empty()
-                : Optional.of(
-                        Remarks.UNPROTECTED + ": an overloaded server can lose its lease, and fencing it can take "
-                                + seconds + " s (see overload.md in the manual)");
+                : Optional.of("the agent is not protected from PostgreSQL's CPU load"
+                        + ": an overloaded server can lose its lease, and fencing it can take " + seconds
+                        + " s (see overload.md in the manual)");
     }
 }

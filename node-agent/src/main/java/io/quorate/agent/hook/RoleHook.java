@@ -7,6 +7,7 @@ import io.quorate.agent.process.DaemonThreads;
 import io.quorate.agent.process.NormalPriority;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
@@ -114,8 +115,10 @@ public final class RoleHook implements AutoCloseable {
                 .addKeyValue("program", program)
                 .log(failure.map(why -> "the hook " + why).orElse("the hook has run"));
         // What a program prints stays on its node: every viewer can read the cluster's events.
-        failure.ifPresent(why -> journal.note(
-                Note.of(change.now().epoch(), "its hook for the role " + role + " has failed: see its agent's log")));
+        failure.ifPresent(why -> journal.note(Note.of(
+                change.now().epoch(),
+                EventCode.HOOK_FAILED,
+                "its hook for the role " + role + " has failed: see its agent's log")));
     }
 
     /** How it failed; empty when it did not. */

@@ -37,6 +37,16 @@ final class Gauges {
         value.ifPresent(known -> add(labels, name, help, known));
     }
 
+    /** Adds a gauge with the value 1 for each set of labels. Without any, the gauge is left out. */
+    void addFlags(List<Labels> series, String name, String help) {
+        if (!series.isEmpty()) {
+            GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
+            series.forEach(labels -> gauge.dataPoint(
+                    GaugeDataPointSnapshot.builder().value(1).labels(labels).build()));
+            all.add(gauge.build());
+        }
+    }
+
     String text() {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try {

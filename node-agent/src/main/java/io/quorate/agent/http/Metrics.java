@@ -1,8 +1,11 @@
 package io.quorate.agent.http;
 
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.quorate.agent.api.ActiveProblem;
+import io.quorate.agent.decision.operator.AnswerSource;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
+import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthCondition.Effect;
 import io.quorate.agent.observation.HealthReport;
@@ -13,8 +16,11 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /** What {@code /metrics} tells: the figures of this node, and the same by the names that dashboards made for Patroni ask for. */
@@ -40,6 +46,7 @@ final class Metrics {
         metrics.durability();
         metrics.lease();
         metrics.server();
+        metrics.problems();
         snapshot.status().ifPresent(metrics::backups);
         snapshot.status().flatMap(own -> own.remarks().health()).ifPresent(metrics::health);
         PatroniMetrics.add(snapshot, metrics.gauges);
@@ -135,6 +142,33 @@ final class Metrics {
                 snapshot.status()
                         .map(status -> status.problems().size()
                                 - status.remarks().notes().size()));
+    }
+
+    private void problems() {
+        Map<NodeId, SeenStatus> statuses = new HashMap<>(snapshot.others());
+        snapshot.own().ifPresent(own -> statuses.put(snapshot.node(), own));
+        ClusterView view = new ClusterView(snapshot.state(), statuses, SeenStatus.FRESH);
+        gauges.addFlags(
+                ActiveProblem.all(view, source(view)).stream()
+                        .map(problem -> labels.merge(Labels.of(
+                                "code", problem.code(), "severity", problem.severity(), "scope", problem.scope())))
+                        .toList(),
+                "quorate_problem",
+                "1 for each active problem or note of this node, or of the cluster as this node sees it.");
+    }
+
+    /** A scrape must not cause work for the Raft log, so the status counts as confirmed while this node hears a majority. */
+    private AnswerSource source(ClusterView view) {
+        long heard = view.state().members().keySet().stream()
+                .filter(member -> member.equals(snapshot.node()) || view.isReachable(member))
+                .count();
+        return new AnswerSource(
+                snapshot.node(),
+                snapshot.leadership().leader(),
+                snapshot.leadership().term(),
+                snapshot.leadership().isSelfReady(),
+                2 * heard > view.state().members().size(),
+                snapshot.switchoverPendingFor());
     }
 
     private void health(HealthReport report) {

@@ -24,6 +24,7 @@ import java.util.Optional;
  * @param state the last state that the node applied
  * @param leaderSeen when a leader of the log was last known, by the wall clock
  * @param others what the other nodes said of themselves
+ * @param switchoverPendingFor for how long this node has seen the pending switchover; empty if there is none
  */
 public record NodeSnapshot(
         ApiIdentity identity,
@@ -33,7 +34,8 @@ public record NodeSnapshot(
         ClusterState state,
         Leadership leadership,
         Optional<Instant> leaderSeen,
-        Map<NodeId, SeenStatus> others) {
+        Map<NodeId, SeenStatus> others,
+        Optional<Duration> switchoverPendingFor) {
     public NodeSnapshot {
         others = Map.copyOf(others);
     }

@@ -2,9 +2,11 @@ package io.quorate.agent.journal;
 
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.Remedies;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One decision, as its maker tells it.
@@ -26,13 +28,27 @@ public record Note(Epoch epoch, String rule, String what, List<String> facts, St
     }
 
     /** What happened, or was decided outside of the books. */
-    public static Note of(Epoch epoch, String what) {
-        return new Note(epoch, "", what, List.of(), "");
+    public static Note of(Epoch epoch, EventCode code, String what) {
+        return of(epoch, code, what, List.of());
+    }
+
+    /** Creates an event with facts. The code is stored as the first fact. */
+    public static Note of(Epoch epoch, EventCode code, String what, List<String> facts) {
+        return new Note(
+                epoch,
+                "",
+                what,
+                Stream.concat(Stream.of(code.asFact()), facts.stream()).toList(),
+                "");
     }
 
     /** Why a node's operation failed, with what to do about it. */
     public static Note failed(Epoch epoch, NodeId node, String why) {
-        return new Note(epoch, "", why, List.of("remedy: " + Remedies.of(node, why)), "");
+        return of(
+                epoch,
+                EventCode.OPERATION_FAILED,
+                why,
+                List.of("remedy: " + Remedies.of(node, why).text()));
     }
 
     /** What a person asked for, and did not get. */

@@ -17,6 +17,7 @@ import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.common.OperationCode;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.LogHealth;
 import io.quorate.consensus.model.ClusterState;
@@ -150,7 +151,7 @@ public final class AgentLoop implements AutoCloseable {
      */
     public CompletableFuture<ActionResult<List<PendingRestart>>> restart(Consumer<Consumer<String>> whileDown) {
         CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
-        Consumer<String> phase = text -> post(() -> memory.describeOperation(text));
+        Consumer<String> phase = text -> post(() -> memory.describeOperation(OperationCode.REPLACE_DATA.named(text)));
         post(() -> orders.askRestart(() -> operations.breakable(() -> whileDown.accept(phase)), answer));
         return answer;
     }

@@ -7,13 +7,16 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;
-import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ReplayLag;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.common.LegacyText;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lsn;
@@ -45,7 +48,7 @@ final class HandOverOperation {
     private final SeenProposals proposals;
     private final NodeView view;
     private final Switchover asked;
-    private final Consumer<String> phase;
+    private final Consumer<Operation> phase;
     private final Runnable stopped;
     private final boolean mayPutOff;
     private final Limits limits;
@@ -65,7 +68,7 @@ final class HandOverOperation {
             SeenProposals proposals,
             NodeView view,
             Switchover asked,
-            Consumer<String> phase,
+            Consumer<Operation> phase,
             Runnable stopped,
             boolean mayPutOff,
             Limits limits,
@@ -137,11 +140,15 @@ final class HandOverOperation {
         if (!isStillAsked()) {
             return Optional.of(calledOff(OVERTAKEN, false));
         }
-        if (failed.reason().contains(PostgresServer.COMMITS_BLOCKED) && !hasLeaseExpired()) {
+        if (failed.extent() == ActionResult.Extent.COMMITS_BLOCKED && !hasLeaseExpired()) {
             return Optional.of(putOff(PostgresServer.COMMITS_BLOCKED));
         }
         String reason = isInTime.getAsBoolean() ? failed.reason() : "it did not finish within half of --timeout";
-        return Optional.of(calledOff("the checkpoint failed: " + reason, false));
+        return Optional.of(calledOff("the checkpoint" + LegacyText.FAILED + reason, false));
+    }
+
+    private void describe(String step) {
+        phase.accept(OperationCode.SWITCHOVER.named(step));
     }
 
     private ActionResult<End> putOff(String reason) {
@@ -159,7 +166,7 @@ final class HandOverOperation {
 
     /** Last of all, so that their clients write during the checkpoint. */
     private Optional<ActionResult<End>> preventedOncePoolsPause() {
-        if (!parts.statuses().pausePools(asked.id(), phase)) {
+        if (!parts.statuses().pausePools(asked.id(), this::describe)) {
             return Optional.empty();
         }
         // The stop would fail at once, and a server whose stop fails is killed.
@@ -173,7 +180,7 @@ final class HandOverOperation {
     private Optional<String> holdUp() {
         if (target().stream()
                 .flatMap(status -> status.remarks().notes().stream())
-                .anyMatch(note -> note.startsWith(Remarks.SLOW))) {
+                .anyMatch(note -> note.code() == ProblemCode.POSTGRES_SLOW)) {
             return Optional.of("PostgreSQL on " + asked.to() + " is slow, so its WAL position may be out of date");
         }
         if (!isReplayClose()) {
@@ -216,7 +223,7 @@ final class HandOverOperation {
     private ActionResult<End> stopAndRelease() {
         // The stop refuses new connections and ends the others; every start after it refuses clients until they are
         // admitted.
-        phase.accept("switchover: stopping PostgreSQL");
+        describe("switchover: stopping PostgreSQL");
         ActionResult<WalPosition> stop = parts.server().shutDown(limits.stop().time(), watchingLease(limits.stop()));
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
             noticeKill();
@@ -227,7 +234,7 @@ final class HandOverOperation {
         }
         stopped.run();
         WalPosition end = ((ActionResult.Done<WalPosition>) stop).value();
-        phase.accept("switchover: waiting for " + asked.to() + " to hold " + end.lsn());
+        describe("switchover: waiting for " + asked.to() + " to hold " + end.lsn());
         if (!holds(end.lsn())) {
             return takenBack(
                     asked.to() + " did not confirm " + end.lsn() + " within " + CONFIRMATION.toSeconds() + " s");
@@ -235,9 +242,9 @@ final class HandOverOperation {
         if (!isStillAsked()) {
             return takenBack(OVERTAKEN);
         }
-        phase.accept("switchover: releasing the lease");
+        describe("switchover: releasing the lease");
         End released = release(end);
-        phase.accept("switchover: ending what is left of PostgreSQL");
+        describe("switchover: ending what is left of PostgreSQL");
         ActionResult<WalPosition> unused = parts.server().stopFast(END);
         return ActionResult.done(released);
     }
@@ -327,7 +334,7 @@ final class HandOverOperation {
 
     private ActionResult<End> calledOff(String cause, boolean serverIsDown) {
         String reason = hasLeaseExpired()
-                ? "the lease of " + parts.self() + SwitchoverActivity.LEASE_EXPIRED
+                ? "the lease of " + parts.self() + LegacyText.LEASE_EXPIRED_IN_SWITCHOVER
                         + ", so its PostgreSQL was killed and a failover follows (" + cause + ")"
                 : cause;
         LOG.atWarn()

@@ -14,9 +14,13 @@ import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
+import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Complaint;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
@@ -65,7 +69,7 @@ final class LoopMemory {
     private final Stopwatch uptime;
     private CrashHistory crashes;
     private Duration backoff = Duration.ZERO;
-    private Optional<String> operation = Optional.empty();
+    private Optional<Operation> operation = Optional.empty();
     private boolean onlyTends;
     private boolean wasSlowStandby;
     private Optional<Epoch> servedEpoch = Optional.empty();
@@ -73,8 +77,8 @@ final class LoopMemory {
     private Optional<CutPosition> cut = Optional.empty();
     private Optional<UpstreamAnswer> answer = Optional.empty();
     private Optional<WalPosition> position = Optional.empty();
-    private String failure = "";
-    private String cloneFailure = "";
+    private Optional<Remark> failure = Optional.empty();
+    private Optional<Remark> cloneFailure = Optional.empty();
     private Optional<Lsn> replayed = Optional.empty();
     private boolean rewindTried;
     private boolean hasInterruptedRewind;
@@ -161,7 +165,7 @@ final class LoopMemory {
         }
         boolean isSound = seen.receiver().isStreaming() || seen.process() == ServerProcess.PRIMARY;
         if (isSound && sinceFailedOperation.elapsed().compareTo(FAILURE_IS_TOLD) > 0) {
-            failure = "";
+            failure = Optional.empty();
         }
         trackStream(seen, (isStandby || seen.process() == ServerProcess.SLOW_STANDBY) && isPrimaryUp);
     }
@@ -215,10 +219,10 @@ final class LoopMemory {
     }
 
     /** @param onlyTends it leaves the server as it is: a position that was read for a choice stays true, and silence counts */
-    void operationStarted(String name, boolean onlyTends) {
+    void operationStarted(Operation name, boolean onlyTends) {
         operation = Optional.of(name);
         this.onlyTends = onlyTends;
-        if (name.equals(StatusWriter.CLONING)) {
+        if (name.code() == OperationCode.CLONE) {
             sinceFailedClone.stop();
         }
         if (!onlyTends) {
@@ -228,8 +232,8 @@ final class LoopMemory {
         }
     }
 
-    void describeOperation(String text) {
-        operation = operation.map(present -> text);
+    void describeOperation(Operation phase) {
+        operation = operation.map(present -> phase);
     }
 
     void operationSucceeded() {
@@ -239,10 +243,10 @@ final class LoopMemory {
         notStreaming.stop();
         sinceFailedOperation.stop();
         backoff = Duration.ZERO;
-        failure = "";
+        failure = Optional.empty();
     }
 
-    void operationFailed(String reason) {
+    void operationFailed(Remark reason) {
         operation = Optional.empty();
         silence.stop();
         starting.stop();
@@ -250,7 +254,7 @@ final class LoopMemory {
         sinceFailedOperation.restart();
         Duration doubled = backoff.isZero() ? FIRST_BACKOFF : backoff.multipliedBy(2);
         backoff = doubled.compareTo(LONGEST_BACKOFF) > 0 ? LONGEST_BACKOFF : doubled;
-        failure = reason;
+        failure = Optional.of(reason);
     }
 
     void failedAsHolder(Epoch epoch) {
@@ -283,7 +287,7 @@ final class LoopMemory {
         failedStarts = 0;
         unusable.stop();
         if (result instanceof ActionResult.Failed<Void> failed) {
-            cloneFailure = StatusWriter.CLONING + " failed: " + Complaint.brief(failed.reason());
+            cloneFailure = Optional.of(StandbyActions.CLONING.failure(Complaint.brief(failed.reason())));
             sinceFailedClone.restart();
         } else {
             sinceFailedClone.stop();
@@ -307,7 +311,7 @@ final class LoopMemory {
             rewindTried |= switch (failed.extent()) {
                 case BEFORE_BEGIN -> false;
                 case SOURCE_LOST -> ++lostRewindSources >= MOST_LOST_REWIND_SOURCES;
-                case NOT_KNOWN -> ++failedRewinds >= MOST_FAILED_REWINDS;
+                case NOT_KNOWN, COMMITS_BLOCKED -> ++failedRewinds >= MOST_FAILED_REWINDS;
                 case FOR_DATA -> true;
             };
         }
@@ -325,7 +329,7 @@ final class LoopMemory {
 
     /** Forgets why the last operation failed, when the operator has asked for something else. */
     void forgetFailure() {
-        failure = "";
+        failure = Optional.empty();
     }
 
     /** The primary, about this standby's WAL. */
@@ -346,7 +350,7 @@ final class LoopMemory {
     /** Until it says more it goes on waiting, for people. Tells whether there is still time to wait for what may pass. */
     boolean beginHandOver(long switchoverId) {
         boolean mayPutOff = handOver.begin(switchoverId);
-        handOver.lastReason().ifPresent(why -> describeOperation(StatusWriter.WAITING + why));
+        handOver.lastReason().ifPresent(why -> describeOperation(SwitchoverActivity.postponed(why)));
         return mayPutOff;
     }
 
@@ -378,11 +382,13 @@ final class LoopMemory {
     Remarks remarks(Remarks ofServer) {
         boolean isTold =
                 sinceFailedClone.isRunning() && sinceFailedClone.elapsed().compareTo(FAILED_CLONE_IS_TOLD) < 0;
-        return isTold && !cloneFailure.equals(failure) ? ofServer.and(cloneFailure) : ofServer;
+        return isTold && !cloneFailure.equals(failure)
+                ? cloneFailure.map(ofServer::and).orElse(ofServer)
+                : ofServer;
     }
 
     /** The last operation's failure; empty after a success. */
-    String failure() {
+    Optional<Remark> failure() {
         return failure;
     }
 

@@ -14,7 +14,11 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Complaint;
 import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.common.EventCode;
 import io.quorate.common.LegacyText;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.command.ClusterCommand.ReleaseLease;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.model.Epoch;
@@ -38,8 +42,8 @@ import org.slf4j.LoggerFactory;
 /** Carries out what the node's book decided: quick actions on the loop thread, long ones on the operation thread. */
 final class NodeActions {
     private static final Logger LOG = LoggerFactory.getLogger(NodeActions.class);
-    static final String STARTING = "starting";
-    static final String PROMOTING = "promoting";
+    private static final Operation STARTING = OperationCode.START.named("starting");
+    private static final Operation PROMOTING = OperationCode.PROMOTE.named("promoting");
     private static final Duration INITIALISE = Duration.ofMinutes(2);
 
     /** Limits the time without progress. */
@@ -108,9 +112,11 @@ final class NodeActions {
             case RENEW -> renew(view);
             case RENEW_TO_RESUME -> renewToResume(view);
             case RELEASE -> release(view, decision.sentence());
-            case INITIALISE -> asHolder(view, "initialising", () -> server.initialise(INITIALISE));
+            case INITIALISE ->
+                asHolder(view, OperationCode.INITDB.named("initialising"), () -> server.initialise(INITIALISE));
             case START_FENCED -> start(view);
-            case RESTORE_FENCE -> run("restoring the fence", true, () -> server.restoreFence(SHORT));
+            case RESTORE_FENCE ->
+                run(OperationCode.RESTORE_FENCE.named("restoring the fence"), true, () -> server.restoreFence(SHORT));
             case CUT_RECEIVER -> cut(view);
             case PROMOTE -> promote(view);
             case KEEP_SYNC -> keepSync(view, standbys.step());
@@ -119,7 +125,11 @@ final class NodeActions {
             case GIVE_BACK -> stop.giveBack(view);
             case RELOAD -> reload();
             case RESTART -> restart(view);
-            case ADMIT_CLIENTS -> run("admitting clients", true, () -> server.admitClients(SHORT));
+            case ADMIT_CLIENTS ->
+                run(
+                        OperationCode.ACCEPT_CONNECTIONS.named("admitting clients"),
+                        true,
+                        () -> server.admitClients(SHORT));
             case REFUSE_CLIENTS -> refuseClients();
             case KEEP_SLOTS -> keepSlots(view);
             case FOLLOW -> standby.follow(view);
@@ -185,7 +195,7 @@ final class NodeActions {
         Lease lease = held.get();
         parts.clock().end(lease.epoch());
         renewals.releasing();
-        String reason = memory.failure().isEmpty() ? why : memory.failure();
+        String reason = memory.failure().map(Remark::text).orElse(why);
         ReleaseLease command = new ReleaseLease(
                 parts.self(), lease.epoch(), lease.renewals(), Optional.empty(), Optional.empty(), reason);
         wake.answer(parts.proposals().propose(command, RELEASE), outcome -> {
@@ -216,7 +226,7 @@ final class NodeActions {
     private boolean cut(NodeView view) {
         Epoch after = view.state().lastEpoch();
         boolean isVacant = view.state().lease().isEmpty();
-        String name = "cutting the receiver";
+        Operation name = OperationCode.STOP_WAL_RECEIVER.named("cutting the receiver");
         memory.operationStarted(name, false);
         // While nobody holds the lease, whatever comes next is not followed from before.
         Epoch promised = isVacant ? after.next() : after;
@@ -246,12 +256,12 @@ final class NodeActions {
         return asHolder(view, PROMOTING, promotion::run, done -> {
             sync.promoted(set, view.others());
             memory.lookedAtSlots();
-            note(LegacyText.promotedEvent(view.state().lastEpoch().number()));
+            notePromotion(LegacyText.promotedEvent(view.state().lastEpoch().number()));
         });
     }
 
     private boolean keepSync(NodeView view, SyncStep step) {
-        String name = "changing the standbys that count";
+        Operation name = OperationCode.CHANGE_SYNCHRONOUS_STANDBYS.named("changing the standbys that count");
         memory.operationStarted(name, true);
         SyncOperation operation = new SyncOperation(parts, proposals, view, step, sync.unsettled());
         operations.run(operation::run, (result, seen) -> {
@@ -279,10 +289,10 @@ final class NodeActions {
 
     private boolean handOver(NodeView view) {
         Switchover asked = view.state().switchover().orElseThrow();
-        String name = "switchover";
+        Operation name = OperationCode.SWITCHOVER.named("switchover");
         memory.operationStarted(name, false);
         boolean mayPutOff = memory.beginHandOver(asked.id());
-        Consumer<String> phase = text -> wake.post(() -> memory.describeOperation(text));
+        Consumer<Operation> phase = current -> wake.post(() -> memory.describeOperation(current));
         HandOverOperation handOver = new HandOverOperation(
                 parts,
                 proposals,
@@ -305,12 +315,20 @@ final class NodeActions {
     /** Commits that waited are visible afterwards: a new proof has them confirmed before anybody gets in again. */
     private boolean refuseClients() {
         DoubtSteps steps = parts.server().doubtSteps().orElseThrow();
-        return run("keeping clients out", true, () -> steps.refuseClients(SHORT), result -> sync.doubt());
+        return run(
+                OperationCode.REJECT_CONNECTIONS.named("keeping clients out"),
+                true,
+                () -> steps.refuseClients(SHORT),
+                result -> sync.doubt());
     }
 
     private boolean reload() {
         orders.begun();
-        return run("reloading", true, () -> parts.server().reload(SHORT), orders::end);
+        return run(
+                OperationCode.RELOAD.named("reloading"),
+                true,
+                () -> parts.server().reload(SHORT),
+                orders::end);
     }
 
     /** The book starts it again, as any server that is down, and a holder's is promoted. */
@@ -319,7 +337,7 @@ final class NodeActions {
             memory.comesBack();
         }
         orders.begun();
-        return run("restarting", false, orders.stopping(parts.server()), orders::stopped);
+        return run(OperationCode.RESTART.named("restarting"), false, orders.stopping(parts.server()), orders::stopped);
     }
 
     private boolean keepSlots(NodeView view) {
@@ -329,16 +347,19 @@ final class NodeActions {
                 .map(Member::id)
                 .filter(node -> !node.equals(parts.self()))
                 .collect(Collectors.toSet());
-        return run("keeping slots", true, () -> parts.server().keepSlots(standbys, SHORT));
+        return run(
+                OperationCode.MAINTAIN_SLOTS.named("keeping slots"),
+                true,
+                () -> parts.server().keepSlots(standbys, SHORT));
     }
 
     /** A holder that cannot do this cannot be primary: the book then gives the lease back. */
-    private <T> boolean asHolder(NodeView view, String name, Supplier<ActionResult<T>> operation) {
+    private <T> boolean asHolder(NodeView view, Operation name, Supplier<ActionResult<T>> operation) {
         return asHolder(view, name, operation, done -> {});
     }
 
     private <T> boolean asHolder(
-            NodeView view, String name, Supplier<ActionResult<T>> operation, Consumer<T> onSuccess) {
+            NodeView view, Operation name, Supplier<ActionResult<T>> operation, Consumer<T> onSuccess) {
         Epoch epoch = view.state().lastEpoch();
         return run(name, false, operation, result -> {
             if (result instanceof ActionResult.Failed<T>) {
@@ -349,12 +370,15 @@ final class NodeActions {
         });
     }
 
-    private <T> boolean run(String name, boolean onlyTends, Supplier<ActionResult<T>> operation) {
+    private <T> boolean run(Operation name, boolean onlyTends, Supplier<ActionResult<T>> operation) {
         return run(name, onlyTends, operation, result -> {});
     }
 
     private <T> boolean run(
-            String name, boolean onlyTends, Supplier<ActionResult<T>> operation, Consumer<ActionResult<T>> learning) {
+            Operation name,
+            boolean onlyTends,
+            Supplier<ActionResult<T>> operation,
+            Consumer<ActionResult<T>> learning) {
         memory.operationStarted(name, onlyTends);
         operations.run(operation, (result, seen) -> {
             learning.accept(result);
@@ -363,8 +387,8 @@ final class NodeActions {
         return true;
     }
 
-    private void note(String what) {
-        parts.journal().note(Note.of(parts.log().applied().state().lastEpoch(), what));
+    private void notePromotion(String what) {
+        parts.journal().note(Note.of(parts.log().applied().state().lastEpoch(), EventCode.PROMOTED, what));
     }
 
     /** What is tried again and again fails for the same reason: once is enough. */
@@ -375,20 +399,20 @@ final class NodeActions {
         }
     }
 
-    private <T> void conclude(String name, ActionResult<T> result, ServerObservation seen) {
+    private <T> void conclude(Operation name, ActionResult<T> result, ServerObservation seen) {
         if (result instanceof ActionResult.Failed<T> failed) {
             LOG.atWarn()
                     .addKeyValue("node", parts.self())
-                    .addKeyValue("operation", name)
+                    .addKeyValue("operation", name.text())
                     .addKeyValue("reason", failed.reason())
                     .log("an operation failed");
-            String why = name + " failed: " + Complaint.brief(failed.reason());
+            Remark why = name.failure(Complaint.brief(failed.reason()));
             memory.operationFailed(why);
-            noteFailure(why);
+            noteFailure(why.text());
         } else {
             LOG.atDebug()
                     .addKeyValue("node", parts.self())
-                    .addKeyValue("operation", name)
+                    .addKeyValue("operation", name.text())
                     .log("an operation ended");
             memory.operationSucceeded();
         }

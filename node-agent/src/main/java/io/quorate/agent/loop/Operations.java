@@ -5,6 +5,8 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -22,8 +24,8 @@ final class Operations implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
 
     private static final long LONGEST_END_SECONDS = 1;
-    private static final Set<String> REJOINING =
-            Set.of(StatusWriter.REWINDING, StatusWriter.CLONING, NodeActions.STARTING);
+    private static final Set<OperationCode> REJOINING =
+            Set.of(OperationCode.REWIND, OperationCode.CLONE, OperationCode.START);
 
     private final PostgresServer server;
     private final LoopExecutor wake;
@@ -74,7 +76,10 @@ final class Operations implements AutoCloseable {
      * turn, because the operation may not have reached its thread yet. It is interrupted only once, which leaves it time to clean up.
      */
     synchronized void breakOffForReinit(NodeMemory memory) {
-        boolean isRejoining = memory.operation().filter(REJOINING::contains).isPresent();
+        boolean isRejoining = memory.operation()
+                .map(Operation::code)
+                .filter(REJOINING::contains)
+                .isPresent();
         if (memory.order() == ServerRequest.REINIT && isRejoining && underWay != null && !isBrokenOffForReinit) {
             isBrokenOffForReinit = true;
             underWay.interrupt();

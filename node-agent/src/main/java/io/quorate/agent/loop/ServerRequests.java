@@ -7,6 +7,8 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
@@ -36,7 +38,7 @@ final class ServerRequests {
     private static final Duration STOP = Duration.ofMinutes(1);
     private static final Duration END = Duration.ofSeconds(5);
 
-    private static final Set<String> HAVE_OWN_LIMIT = Set.of(NodeActions.STARTING, NodeActions.PROMOTING);
+    private static final Set<OperationCode> HAVE_OWN_LIMIT = Set.of(OperationCode.START, OperationCode.PROMOTE);
 
     private final LoopMemory memory;
     private final Stopwatch waiting;
@@ -159,8 +161,9 @@ final class ServerRequests {
             end(ActionResult.failed("it has not come to it within " + limit.toSeconds() + " s" + underWay()));
         } else if (isComingBack && isBack(seen)) {
             end(ActionResult.done(List.of()));
-        } else if (isComingBack && !memory.failure().isEmpty()) {
-            end(ActionResult.failed("it was stopped, and has not come back: " + memory.failure()));
+        } else if (isComingBack && memory.failure().isPresent()) {
+            end(ActionResult.failed("it was stopped, and has not come back: "
+                    + memory.failure().orElseThrow().text()));
         } else if (returning.elapsed().compareTo(LONGEST_RETURN) > 0) {
             end(ActionResult.failed(missing(seen) + " after " + LONGEST_RETURN.toSeconds() + " s" + underWay()));
         }
@@ -168,7 +171,7 @@ final class ServerRequests {
 
     /** A start and a promotion have limits of their own. A standby that is replaying WAL streams only when it has finished. */
     private void trackReturn(ServerObservation seen) {
-        Optional<String> operation = memory.view().operation();
+        Optional<OperationCode> operation = memory.view().operation().map(Operation::code);
         boolean isStarting = (seen.process() == ServerProcess.DOWN && operation.isPresent())
                 || operation.filter(HAVE_OWN_LIMIT::contains).isPresent();
         boolean isReplaying = !seen.receiver().isStreaming()
@@ -179,7 +182,7 @@ final class ServerRequests {
     }
 
     private String underWay() {
-        return memory.view().operation().map(other -> ": " + other).orElse("");
+        return memory.view().operation().map(other -> ": " + other.text()).orElse("");
     }
 
     private static String missing(ServerObservation seen) {

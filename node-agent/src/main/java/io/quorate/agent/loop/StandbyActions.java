@@ -9,6 +9,9 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.common.LegacyText;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
@@ -27,6 +30,9 @@ final class StandbyActions {
     private static final Duration QUESTION = Duration.ofSeconds(3);
 
     private static final Duration STOP = Duration.ofSeconds(30);
+
+    static final Operation CLONING = OperationCode.CLONE.named(LegacyText.CLONING);
+    private static final Operation REWINDING = OperationCode.REWIND.named(LegacyText.REWINDING);
 
     /** So often the same good answer was repeated. */
     private static final int IN_VAIN = 1;
@@ -61,7 +67,7 @@ final class StandbyActions {
     @FunctionalInterface
     interface Runner {
         <T> boolean run(
-                String name,
+                Operation name,
                 boolean onlyTends,
                 Supplier<ActionResult<T>> operation,
                 Consumer<ActionResult<T>> learning);
@@ -83,7 +89,7 @@ final class StandbyActions {
                     ? server.follow(upstream, SHORT)
                     : result;
         };
-        return runner.run("following", false, following, result -> {});
+        return runner.run(OperationCode.FOLLOW.named("following"), false, following, result -> {});
     }
 
     /**
@@ -113,7 +119,7 @@ final class StandbyActions {
                 .isPresent()) {
             RejoinSteps steps = server.rejoinSteps().orElseThrow();
             return runner.run(
-                    "discarding an incomplete WAL record",
+                    OperationCode.DISCARD_INCOMPLETE_RECORD.named("discarding an incomplete WAL record"),
                     false,
                     () -> steps.discardIncompleteRecord(upstream, STOP),
                     result -> {});
@@ -122,11 +128,15 @@ final class StandbyActions {
             return restart(upstream);
         }
         boolean isPointed = !view.server().receiver().isCut();
-        return runner.run("asking the primary", true, () -> askedAgain(upstream, isPointed), result -> {
-            if (result instanceof ActionResult.Done<UpstreamAnswer> done) {
-                learn(upstream, done.value());
-            }
-        });
+        return runner.run(
+                OperationCode.CHECK_UPSTREAM.named("asking the primary"),
+                true,
+                () -> askedAgain(upstream, isPointed),
+                result -> {
+                    if (result instanceof ActionResult.Done<UpstreamAnswer> done) {
+                        learn(upstream, done.value());
+                    }
+                });
     }
 
     /**
@@ -151,7 +161,11 @@ final class StandbyActions {
                 .addKeyValue("node", self)
                 .addKeyValue("upstream", upstream.node())
                 .log("nothing speaks against this standby's streaming, and it does not: its server is started again");
-        return runner.run("restarting a standby", false, () -> server.stopFast(STOP), result -> {});
+        return runner.run(
+                OperationCode.RESTART_STANDBY.named("restarting a standby"),
+                false,
+                () -> server.stopFast(STOP),
+                result -> {});
     }
 
     /** What is asked again and again is told once. */
@@ -177,7 +191,7 @@ final class StandbyActions {
                         && view.memory().canResumeRewind()
                 ? () -> server.rejoinSteps().orElseThrow().resumeRewind(upstream, REWIND_STALL)
                 : () -> server.rewindTo(upstream, REWIND_STALL);
-        return runner.run(StatusWriter.REWINDING, false, rewinding, memory::rewound);
+        return runner.run(REWINDING, false, rewinding, memory::rewound);
     }
 
     boolean cloneAnew(NodeView view) {
@@ -186,7 +200,7 @@ final class StandbyActions {
             memory.forgetFailure();
         }
         Supplier<ActionResult<Void>> cloning = orders.cloning(server, upstream, view.server(), wake, CLONE_STALL);
-        return runner.run(StatusWriter.CLONING, false, cloning, result -> {
+        return runner.run(CLONING, false, cloning, result -> {
             memory.cloned(result);
             orders.cloned(result);
         });

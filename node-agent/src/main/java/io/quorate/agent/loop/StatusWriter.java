@@ -18,6 +18,10 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.observation.UpstreamAnswer;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.WalPosition;
@@ -30,11 +34,6 @@ import java.util.function.Supplier;
 
 /** Says what this node is, from what its loop saw. Pure. */
 final class StatusWriter {
-    /** Followed by the reason. */
-    static final String WAITING = SwitchoverActivity.WAITING;
-
-    static final String CLONING = "cloning";
-    static final String REWINDING = "rewinding";
 
     private final String agentIncarnation;
     private final String agentVersion;
@@ -66,7 +65,7 @@ final class StatusWriter {
             NodeView view,
             Optional<Duration> leaseRemaining,
             Optional<Epoch> gaveBack,
-            String failure,
+            Optional<Remark> failure,
             Remarks ofServer) {
         ServerObservation server = view.server();
         NodeFacts facts = NodeFactsReader.read(view, SyncWork.NONE);
@@ -106,7 +105,7 @@ final class StatusWriter {
                 remarks(view, gaveBack, failure, ofServer));
     }
 
-    private Remarks remarks(NodeView view, Optional<Epoch> gaveBack, String failure, Remarks ofServer) {
+    private Remarks remarks(NodeView view, Optional<Epoch> gaveBack, Optional<Remark> failure, Remarks ofServer) {
         return new Remarks(
                 cause(view, failure, ofServer),
                 problems(view, gaveBack, ofServer.problems()),
@@ -122,20 +121,20 @@ final class StatusWriter {
                 && view.memory().operation().isEmpty();
     }
 
-    private static Optional<String> operation(NodeView view) {
-        return view.memory().operation().or(() -> view.memory().putOffHandOver().map(reason -> WAITING + reason));
+    private static Optional<Operation> operation(NodeView view) {
+        return view.memory().operation().or(() -> view.memory().putOffHandOver().map(SwitchoverActivity::postponed));
     }
 
     /** What its agent knows, before what its server complains of; but for a standby to which nothing is missing from outside. */
-    private static Optional<String> cause(NodeView view, String failure, Remarks ofServer) {
-        if (!failure.isEmpty()) {
-            return Optional.of(failure);
+    private static Optional<Remark> cause(NodeView view, Optional<Remark> failure, Remarks ofServer) {
+        if (failure.isPresent()) {
+            return failure;
         }
         Optional<UpstreamAnswer> answer = view.memory().answer();
         return answer.filter(told -> told.verdict() != UpstreamAnswer.Verdict.READY)
-                .map(UpstreamAnswer::reason)
+                .map(UpstreamAnswer::remark)
                 .or(ofServer::cause)
-                .or(() -> answer.map(UpstreamAnswer::reason));
+                .or(() -> answer.map(UpstreamAnswer::remark));
     }
 
     private static boolean isEndOfWal(ServerObservation server) {
@@ -174,11 +173,11 @@ final class StatusWriter {
         if (isWitness) {
             return NodeState.RUNNING;
         }
-        Optional<String> operation = view.memory().operation();
-        if (operation.filter(CLONING::equals).isPresent()) {
+        Optional<OperationCode> operation = view.memory().operation().map(Operation::code);
+        if (operation.filter(OperationCode.CLONE::equals).isPresent()) {
             return NodeState.CLONING;
         }
-        if (operation.filter(REWINDING::equals).isPresent()) {
+        if (operation.filter(OperationCode.REWIND::equals).isPresent()) {
             return NodeState.REWINDING;
         }
         ServerObservation server = view.server();
@@ -211,42 +210,47 @@ final class StatusWriter {
                 : Optional.of(leaseReport.apply(view.state().settings()));
     }
 
-    private Optional<String> notElectable(NodeView view, Optional<Epoch> gaveBack) {
+    private Optional<Remark> notElectable(NodeView view, Optional<Epoch> gaveBack) {
         if (view.memory().isStopping()) {
-            return Optional.of("is being stopped");
+            return Optional.of(ProblemCode.NODE_STOPPING.remark("is being stopped"));
         }
         if (gaveBack.isPresent()) {
-            return Optional.of("gave back the lease of epoch " + gaveBack.get() + " a moment ago");
+            return Optional.of(ProblemCode.LEASE_RETURNED.remark(
+                    "gave back the lease of epoch " + gaveBack.get() + " a moment ago"));
         }
         Optional<String> ofAdoption =
                 view.state().systemIdentifier().isEmpty() ? adoptionObstacle.get() : Optional.empty();
-        Optional<String> obstacle = ofAdoption.or(() -> leaseReport(view).flatMap(LeaseReport::notElectable));
+        Optional<Remark> obstacle = ofAdoption
+                .map(ProblemCode.ADOPTION_BLOCKED::remark)
+                .or(() ->
+                        leaseReport(view).flatMap(LeaseReport::notElectable).map(ProblemCode.GUARD_NOT_READY::remark));
         if (obstacle.isPresent()) {
             return obstacle;
         }
         return Eligibility.ofItself(view.server(), view.state());
     }
 
-    private List<String> problems(NodeView view, Optional<Epoch> gaveBack, List<String> serverProblems) {
-        List<String> problems = new ArrayList<>(serverProblems);
+    private List<Remark> problems(NodeView view, Optional<Epoch> gaveBack, List<Remark> serverProblems) {
+        List<Remark> problems = new ArrayList<>(serverProblems);
         if (view.server().process() != ServerProcess.FOREIGN) {
             notElectable(view, gaveBack).ifPresent(problems::add);
         }
         if (view.server().process() == ServerProcess.UNRESPONSIVE && !isExpectedToBeSilent(view)) {
-            problems.add("PostgreSQL does not answer");
+            problems.add(ProblemCode.POSTGRES_UNRESPONSIVE.remark("PostgreSQL does not answer"));
         }
         if (view.server().writesHang()) {
-            problems.add("PostgreSQL gets no write onto its disk");
+            problems.add(ProblemCode.DISK_WRITES_HANG.remark("PostgreSQL gets no write onto its disk"));
         }
         view.memory()
                 .cut()
                 .filter(cut -> isPresent(cut, view) && !mayPromise(cut, view))
-                .ifPresent(cut -> problems.add("its WAL is on timeline "
+                .ifPresent(cut -> problems.add(ProblemCode.TIMELINE_UNKNOWN.remark("its WAL is on timeline "
                         + cut.position().timeline()
                         + ", which no promotion of this cluster has opened: no election counts with it, only 'clusterctl failover --to "
-                        + view.self() + "'"));
+                        + view.self() + "'")));
         if (!view.isCaughtUp()) {
-            problems.add("the log has not caught up since the agent started: no majority of the voters is in reach");
+            problems.add(ProblemCode.RAFT_LOG_BEHIND.remark(
+                    "the log has not caught up since the agent started: no majority of the voters is in reach"));
         }
         return problems;
     }

@@ -6,6 +6,8 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.release.GiveBack;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.NodeId;
 import java.util.Map;
@@ -17,7 +19,7 @@ import java.util.function.Supplier;
 /** Has this node's server stopped for good, as soon as nothing else is under way. Owned by the loop thread. */
 final class StopActions {
     /** What may take long, loses nothing when it is broken off, and is begun again by the next agent. */
-    private static final Set<String> BROKEN_OFF = Set.of(StatusWriter.CLONING, NodeActions.STARTING);
+    private static final Set<OperationCode> BROKEN_OFF = Set.of(OperationCode.CLONE, OperationCode.START);
 
     private final NodeParts parts;
     private final LoopMemory memory;
@@ -69,11 +71,11 @@ final class StopActions {
             return;
         }
         operations.breakOffPart();
-        Optional<String> underWay = memory.view().operation();
-        if (underWay.filter(BROKEN_OFF::contains).isPresent()) {
+        Optional<Operation> underWay = memory.view().operation();
+        if (underWay.map(Operation::code).filter(BROKEN_OFF::contains).isPresent()) {
             operations.breakOff();
         }
-        underWay.ifPresent(name -> asked.tell("under way: " + name));
+        underWay.ifPresent(name -> asked.tell("under way: " + name.text()));
     }
 
     /** No process of the server is left, and none may be started. */
@@ -84,9 +86,9 @@ final class StopActions {
     boolean perform(NodeView view) {
         StopOperation.Request asked = request.orElseThrow();
         ClusterView cluster = new ClusterView(view.state(), statuses.get(), SeenStatus.FRESH);
-        Consumer<String> phase = text -> wake.post(() -> memory.describeOperation(text));
+        Consumer<Operation> phase = current -> wake.post(() -> memory.describeOperation(current));
         StopOperation stop = new StopOperation(parts, proposals, view, cluster, asked, phase, stoppedInOrder);
-        return runner.run("stopping the node", false, stop::run, result -> {
+        return runner.run(OperationCode.STOP.named("stopping the node"), false, stop::run, result -> {
             if (result instanceof ActionResult.Done<Void>) {
                 parts.clock().end();
                 boolean unused = parts.guard().markNoLease();
@@ -99,12 +101,13 @@ final class StopActions {
     boolean giveBack(NodeView view) {
         ClusterRelease release = view.state().release().orElseThrow();
         memory.comesBack();
-        return runner.run("giving the data back", false, () -> giveBack.run(release), result -> {
-            if (result instanceof ActionResult.Done<Boolean> done && done.value()) {
-                parts.clock().end();
-                boolean unused = parts.guard().markNoLease();
-            }
-        });
+        return runner.run(
+                OperationCode.DETACH.named("giving the data back"), false, () -> giveBack.run(release), result -> {
+                    if (result instanceof ActionResult.Done<Boolean> done && done.value()) {
+                        parts.clock().end();
+                        boolean unused = parts.guard().markNoLease();
+                    }
+                });
     }
 
     private void end(StopOperation.Request asked) {

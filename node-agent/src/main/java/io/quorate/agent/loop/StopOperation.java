@@ -14,6 +14,8 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterState;
@@ -57,7 +59,7 @@ final class StopOperation {
     private final NodeView view;
     private final ClusterView cluster;
     private final Request request;
-    private final Consumer<String> phase;
+    private final Consumer<Operation> phase;
     private final Runnable stopped;
 
     /**
@@ -70,7 +72,7 @@ final class StopOperation {
             NodeView view,
             ClusterView cluster,
             Request request,
-            Consumer<String> phase,
+            Consumer<Operation> phase,
             Runnable stopped) {
         this.parts = parts;
         this.proposals = proposals;
@@ -239,12 +241,12 @@ final class StopOperation {
     private ActionResult<Void> shutDown() {
         boolean isDown = isDown();
         if (view.server().process().isPrimary() && !isDown) {
-            phase.accept("stopping the node: checkpoint");
+            phase.accept(OperationCode.STOP.named("stopping the node: checkpoint"));
             // One that fails makes the shutdown longer, and no less orderly.
             StopLimit limit = request.limits().checkpoint();
             ActionResult<Void> unused = parts.server().checkpoint(limit.time(), limit.start(parts.nanoTime()));
         }
-        phase.accept("stopping the node: stopping PostgreSQL");
+        phase.accept(OperationCode.STOP.named("stopping the node: stopping PostgreSQL"));
         StopLimit remaining = request.remaining();
         ActionResult<WalPosition> stop = parts.server().shutDown(remaining.time(), remaining.start(parts.nanoTime()));
         stopped.run();

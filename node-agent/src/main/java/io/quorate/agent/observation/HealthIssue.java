@@ -1,5 +1,7 @@
 package io.quorate.agent.observation;
 
+import io.quorate.common.Remark;
+
 /**
  * One occurrence of a condition.
  *
@@ -13,5 +15,9 @@ public record HealthIssue(HealthCondition condition, String detail) {
     /** Returns the line in the node's problems. */
     public String text() {
         return condition.summary() + ": " + detail;
+    }
+
+    public Remark remark() {
+        return condition.problemCode().remark(text());
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.agent.observation;
 
+import io.quorate.common.Operation;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.Optional;
@@ -31,7 +32,7 @@ import java.util.Optional;
  * @param hearing of the holder, or of the others
  */
 public record NodeMemory(
-        Optional<String> operation,
+        Optional<Operation> operation,
         boolean onlyTends,
         boolean isBackingOff,
         Optional<Epoch> servedEpoch,

@@ -1,5 +1,7 @@
 package io.quorate.agent.observation;
 
+import io.quorate.common.Operation;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
@@ -53,7 +55,7 @@ public record NodeStatus(
         Optional<Epoch> missedEpoch,
         boolean leavesSync,
         boolean isInMaintenance,
-        Optional<String> notElectable,
+        Optional<Remark> notElectable,
         Optional<Epoch> gaveBackEpoch,
         boolean replayPaused,
         Optional<String> replayDelay,
@@ -62,7 +64,7 @@ public record NodeStatus(
         boolean holdsLease,
         Optional<Duration> leaseRemaining,
         Optional<LeaseReport> leaseReport,
-        Optional<String> operation,
+        Optional<Operation> operation,
         String agentVersion,
         String postgresVersion,
         Optional<String> httpUrl,
@@ -73,7 +75,7 @@ public record NodeStatus(
 
     /** Everything that it tells people. */
     public List<String> problems() {
-        return remarks.all();
+        return remarks.all().stream().map(Remark::text).toList();
     }
 
     /** Clients can write on this node, for all that its loop knows. */
@@ -111,9 +113,9 @@ public record NodeStatus(
             Optional<Boolean> isTlsTaken,
             Optional<WalPosition> wholeArchive,
             LogFormats logFormats,
-            List<String> problems) {
+            List<Remark> problems) {
         Remarks all = remarks;
-        for (String problem : problems) {
+        for (Remark problem : problems) {
             all = all.and(problem);
         }
         return with(sequence, timeline, url, isTlsTaken, wholeArchive, logFormats, all);
@@ -125,7 +127,7 @@ public record NodeStatus(
     }
 
     /** Returns the same status with one more note. */
-    public NodeStatus withNote(String note) {
+    public NodeStatus withNote(Remark note) {
         return with(sequence, timeline, httpUrl, takesTls, archived, formats, remarks.andNote(note));
     }
 

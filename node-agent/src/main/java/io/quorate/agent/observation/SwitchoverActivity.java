@@ -1,5 +1,8 @@
 package io.quorate.agent.observation;
 
+import io.quorate.common.LegacyText;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
 import java.util.Optional;
 
 /**
@@ -8,15 +11,14 @@ import java.util.Optional;
  */
 public final class SwitchoverActivity {
     /** The operation of a primary that is writing out its buffers. Clients can still write. */
-    public static final String CHECKPOINT = "switchover: checkpoint";
-
-    /** The operation of a primary that has postponed the switchover, followed by the reason. Clients can still write. */
-    public static final String WAITING = "switchover: waiting, because ";
-
-    /** Part of the reason for a switchover that failed because the primary could not renew its lease. */
-    public static final String LEASE_EXPIRED = " expired during the switchover";
+    public static final Operation CHECKPOINT = OperationCode.SWITCHOVER_CHECKPOINT.named("switchover: checkpoint");
 
     private SwitchoverActivity() {}
+
+    /** Returns the operation of a primary that has postponed the switchover. Clients can still write. */
+    public static Operation postponed(String reason) {
+        return OperationCode.SWITCHOVER_POSTPONED.named(LegacyText.SWITCHOVER_POSTPONED + reason);
+    }
 
     /** Returns the progress that the holder reports for its long operation. */
     public static Optional<String> progress(ClusterView view) {
@@ -25,17 +27,18 @@ public final class SwitchoverActivity {
 
     /** Returns a text that changes while the switchover advances; empty if the holder reports nothing. */
     public static Optional<String> of(ClusterView view) {
-        return progress(view).or(() -> operation(view).filter(name -> name.startsWith(WAITING)));
+        return progress(view)
+                .or(() -> operation(view, OperationCode.SWITCHOVER_POSTPONED).map(Operation::text));
     }
 
     /** Returns whether the primary is in a checkpoint that takes long and does not keep clients from writing. */
     public static boolean isInLongCheckpoint(ClusterView view) {
-        return operation(view).filter(CHECKPOINT::equals).isPresent()
+        return operation(view, OperationCode.SWITCHOVER_CHECKPOINT).isPresent()
                 && progress(view).isPresent();
     }
 
-    private static Optional<String> operation(ClusterView view) {
-        return holder(view).flatMap(NodeStatus::operation);
+    private static Optional<Operation> operation(ClusterView view, OperationCode code) {
+        return holder(view).flatMap(NodeStatus::operation).filter(operation -> operation.code() == code);
     }
 
     private static Optional<NodeStatus> holder(ClusterView view) {

@@ -1,5 +1,7 @@
 package io.quorate.agent.observation;
 
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.WalPosition;
 
@@ -33,5 +35,16 @@ public record UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict,
     /** Whether it was given about this very WAL by this very primary. */
     public boolean isAbout(Epoch primary, WalPosition end) {
         return epoch.equals(primary) && position.equals(end);
+    }
+
+    /** Returns the reason as the problem of a standby that does not stream. */
+    public Remark remark() {
+        ProblemCode code = switch (verdict) {
+            case READY, FITS, INCOMPLETE_RECORD -> ProblemCode.WAL_RECEIVER_IDLE;
+            case DIVERGED -> ProblemCode.WAL_DIVERGED;
+            case WAL_GONE -> ProblemCode.WAL_REMOVED;
+            case NOT_KNOWN -> ProblemCode.UPSTREAM_CHECK_FAILED;
+        };
+        return code.remark(reason);
     }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.decision.ClusterRules;
 import io.quorate.agent.decision.NodeRules;
 import io.quorate.agent.decision.operator.OperatorRule;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.model.DecisionLog;
 import io.quorate.consensus.model.LoggedDecision;
 import java.util.Arrays;
@@ -46,17 +47,21 @@ final class EventsDocument {
     private static void write(ObjectNode event, LoggedDecision decision) {
         String rule = decision.rule();
         boolean isOwnSentence = !rule.isEmpty() || !decision.requestedBy().isEmpty();
-        String what = isOwnSentence ? Discretion.ofRule(decision.what()) : Discretion.ofNode(decision.what());
+        String code = isOwnSentence ? "" : EventCode.idOf(decision.what(), decision.facts());
+        String what = isOwnSentence
+                ? Discretion.ofRule(decision.what())
+                : Discretion.ofEvent(EventCode.of(code), decision.what());
         List<String> facts = PLAIN_FACTS.matcher(rule).matches()
                 ? decision.facts().stream().map(Discretion::ofRule).toList()
                 : List.of();
         event.put("node", decision.node().name())
                 .put("epoch", decision.epoch().number())
                 .put("what", what)
+                .put("code", code)
                 .put("requested_by", decision.requestedBy())
                 .put("rule", rule)
                 .put("rule_says", RULES.getOrDefault(rule, ""))
-                .put("is_cut", !what.equals(decision.what()) || !facts.equals(decision.facts()));
+                .put("is_cut", !what.equals(decision.what()) || !facts.equals(EventCode.withoutCode(decision.facts())));
         facts.forEach(event.putArray("facts")::add);
     }
 

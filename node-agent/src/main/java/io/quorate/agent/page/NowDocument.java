@@ -10,12 +10,15 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.DurabilitySummary;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Problem;
 import java.util.Optional;
 
 /** How the cluster is now. What is not known is absent. Pure. */
@@ -39,7 +42,8 @@ final class NowDocument {
                 .put("headline", verdict.headline())
                 .put("detail", verdict.detail());
         ArrayNode problems = json.putArray("problems");
-        Trouble.all(sight).forEach(trouble -> problem(problems.addObject(), trouble));
+        // Problems that differ only in their withheld details are listed once.
+        Trouble.all(sight).stream().map(NowDocument::problem).distinct().forEach(problems::add);
         ArrayNode nodes = json.putArray("nodes");
         state.members().values().forEach(member -> node(nodes.addObject(), member, sight.view()));
         state.lease().ifPresent(lease -> lease(json.putObject("lease"), lease, sight.view()));
@@ -52,15 +56,21 @@ final class NowDocument {
         return json;
     }
 
-    private static void problem(ObjectNode json, Trouble trouble) {
-        trouble.node().ifPresent(node -> json.put("node", node.name()));
+    private static ObjectNode problem(Trouble trouble) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        Problem problem = trouble.problem();
+        if (!problem.getNode().isEmpty()) {
+            json.put("node", problem.getNode());
+        }
         json.put("tone", Wording.word(trouble.tone()))
                 .put("what", trouble.what())
-                .put("remedy", trouble.remedy());
+                .put("code", problem.getCode())
+                .put("remedy", problem.getRemedy());
         ArrayNode commands = json.putArray("commands");
         trouble.commands()
                 .forEach(command ->
                         commands.addObject().put("line", command.line()).put("remark", command.remark()));
+        return json;
     }
 
     /** What a node did when it was last heard is no answer to what it does now. */
@@ -78,13 +88,17 @@ final class NowDocument {
                 .ifPresent(url -> json.put("page", url + Site.PATH));
         view.lagOf(member.id()).ifPresent(lag -> json.put("lag_bytes", lag));
         status.flatMap(NodeStatus::timeline).ifPresent(timeline -> json.put("timeline", timeline.number()));
-        status.flatMap(NodeStatus::operation).ifPresent(text -> json.put("operation", Discretion.ofRule(text)));
+        status.flatMap(NodeStatus::operation)
+                .ifPresent(operation -> json.put("operation", Discretion.ofOperation(operation)));
         if (view.state().isInMaintenance(member.id())) {
             json.put("operation", "in maintenance");
         }
         status.map(NodeStatus::remarks).filter(Remarks::restartWaits).ifPresent(remarks -> {
             ArrayNode settings = json.putArray("restart_for");
-            remarks.problems().forEach(text -> Discretion.awaitingRestart(text).ifPresent(settings::add));
+            remarks.problems().stream()
+                    .filter(problem -> problem.code() == ProblemCode.RESTART_PENDING)
+                    .map(Remark::publicValue)
+                    .forEach(settings::add);
         });
     }
 

@@ -31,6 +31,11 @@ public record Sight(ClusterView view, AnswerSource source) {
                 .build();
     }
 
+    /** Returns the message that {@code clusterctl status} would receive. */
+    ClusterStatus status() {
+        return new StatusAnswer(state().cluster()).status(view, source);
+    }
+
     NodeId self() {
         return source.node();
     }

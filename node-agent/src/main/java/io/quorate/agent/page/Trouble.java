@@ -1,75 +1,42 @@
 package io.quorate.agent.page;
 
-import io.quorate.agent.decision.operator.Finding;
-import io.quorate.agent.decision.operator.Harm;
-import io.quorate.agent.decision.operator.ProblemFinder;
-import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
-import io.quorate.common.status.WritablePrimary;
-import io.quorate.consensus.model.NodeId;
-import java.util.ArrayList;
+import io.quorate.common.Harm;
+import io.quorate.common.Hint;
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.status.ProblemList;
+import io.quorate.proto.v1.Problem;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * A problem of {@code clusterctl status}, as far as strangers may read it, with commands to copy. Pure.
  *
- * @param node empty when it concerns the cluster
+ * @param what the text of the problem without the parts that require a login
  */
-record Trouble(Harm harm, Optional<NodeId> node, String what, String remedy) {
-    private static final Pattern COMMAND = Pattern.compile("'((?:clusterctl|quorate-agent) [^']+)'"
-            + "|(clusterctl resume|clusterctl member set \\S+ --maintenance off|SELECT pg_wal_replay_resume\\(\\))");
-    private static final Pattern AGENT_IS_DOWN = Pattern.compile("^check its host|^start the agent");
-    private static final Pattern AGENT_LOG = Pattern.compile("logs? of (its|the) agent|agent's log");
-
+record Trouble(Problem problem, String what) {
     /** The most harmful first. */
     static List<Trouble> all(Sight sight) {
-        List<Finding> findings = new ArrayList<>(waitingWrites(sight).stream().toList());
-        findings.addAll(ProblemFinder.find(sight.view(), sight.source()));
-        for (NodeId node : sight.state().members().keySet()) {
-            sight.view().fresh(node).ifPresent(status -> findings.addAll(untold(status, findings)));
-        }
         UnaryOperator<String> discreet = discreet(sight);
-        return findings.stream()
-                .map(each -> new Trouble(each.harm(), each.node(), discreet.apply(each.what()), each.remedy()))
-                .distinct()
+        return ProblemList.all(sight.status()).stream()
+                .filter(problem ->
+                        !problem.getNode().isEmpty() || !isInHeadline(ProblemCode.of(problem.getCode()), sight))
+                .map(problem -> new Trouble(problem, discreet.apply(problem.getWhat())))
                 .toList();
     }
 
-    /** {@code clusterctl} adds this to what the agents find. */
-    private static Optional<Finding> waitingWrites(Sight sight) {
-        return WritablePrimary.clusterObstacle(sight.statusWithoutProblems())
-                .filter(why -> sight.isInTouch() && sight.view().primary().isPresent())
-                .map(why -> new Finding(
-                        Harm.WRITES_WAIT,
-                        Optional.empty(),
-                        "writes wait: " + why,
-                        "wait some seconds; if this stays, the problems of the nodes say why"));
-    }
-
-    /** And these: what a node says itself, and nobody has passed on. */
-    private static List<Finding> untold(NodeStatus status, List<Finding> findings) {
-        Optional<NodeId> node = Optional.of(status.node());
-        List<Finding> untold = status.problems().stream()
-                .filter(what -> findings.stream()
-                        .filter(told -> told.node().isEmpty() || told.node().equals(node))
-                        .noneMatch(told -> told.what().contains(what)))
-                .map(what -> new Finding(Harm.NODE, node, what, ""))
-                .toList();
-        boolean isExplained = !untold.isEmpty()
-                || findings.stream().anyMatch(told -> told.node().equals(node));
-        return isExplained || status.state() != NodeState.STOPPED
-                ? untold
-                : List.of(new Finding(
-                        Harm.NODE, node, "PostgreSQL is stopped", "look at the log of the agent of " + status.node()));
+    /** Returns true for what the headline of a node that has no contact with a majority already reports. */
+    private static boolean isInHeadline(ProblemCode code, Sight sight) {
+        return code == ProblemCode.STATUS_UNCONFIRMED || (code == ProblemCode.WRITES_BLOCKED && !sight.isInTouch());
     }
 
     /** A finding is made of the rule books' words and of quotations, each of which is known here. */
@@ -79,56 +46,49 @@ record Trouble(Harm harm, Optional<NodeId> node, String what, String remedy) {
         sight.state().vacancy().ifPresent(ended -> shown.put(ended.reason(), Discretion.ofRule(ended.reason())));
         for (SeenStatus seen : sight.view().statuses().values()) {
             NodeStatus status = seen.status();
-            status.operation().ifPresent(text -> shown.put(text, Discretion.ofRule(text)));
-            Stream.concat(status.problems().stream(), status.notElectable().stream())
-                    .forEach(text -> shown.put(
-                            text,
-                            status.remarks()
-                                    .issueOf(text)
-                                    .map(issue -> issue.condition().summary() + Discretion.CUT)
-                                    .orElseGet(() -> Discretion.ofNode(text))));
+            status.operation().ifPresent(operation -> shown.put(operation.text(), Discretion.ofOperation(operation)));
+            Stream.concat(status.remarks().all().stream(), status.notElectable().stream())
+                    .forEach(remark -> shown.put(remark.text(), Discretion.ofNode(remark)));
         }
         shown.entrySet()
                 .removeIf(entry -> entry.getKey().isEmpty() || entry.getKey().equals(entry.getValue()));
-        return what -> {
-            String text = what;
-            for (Map.Entry<String, String> quotation : shown.entrySet()) {
-                text = text.replace(quotation.getKey(), quotation.getValue());
-            }
-            return Discretion.withoutDelay(text);
-        };
+        if (shown.isEmpty()) {
+            return LegacyText::withoutReplayDelay;
+        }
+        // One pass, longest quotation first, so that a replacement is not searched again.
+        Pattern quotations =
+                Pattern.compile(shown.keySet().stream().map(Pattern::quote).collect(Collectors.joining("|")));
+        return what -> LegacyText.withoutReplayDelay(quotations
+                .matcher(what)
+                .replaceAll(found -> Matcher.quoteReplacement(shown.getOrDefault(found.group(), Discretion.CUT))));
     }
 
     Tone tone() {
-        return switch (harm) {
-            case NO_PRIMARY, WRITES_WAIT -> Tone.BAD;
-            case NO_SUCCESSOR, NODE, ADVICE -> Tone.WARN;
-            case NOTE -> Tone.GOOD;
-        };
+        if (problem.getNote()) {
+            return Tone.GOOD;
+        }
+        return problem.getSeverity().equals(Harm.NO_PRIMARY.severity()) ? Tone.BAD : Tone.WARN;
     }
 
     /** Those that the remedy names; else one that shows more. */
     List<Command> commands() {
-        List<Command> commands = new ArrayList<>();
-        String there = node.map(name -> "on " + name).orElse("on that node");
-        COMMAND.matcher(remedy).results().forEach(found -> {
-            String line = Objects.requireNonNullElse(found.group(1), found.group());
-            String remark = line.endsWith(" N") ? "with a number for N" : "";
-            String whole = line.equals("clusterctl reinit")
-                    ? line + node.map(name -> " " + name).orElse("")
-                    : line;
-            commands.add(new Command(whole, line.startsWith("clusterctl") ? remark : there));
-        });
-        if (AGENT_IS_DOWN.matcher(remedy).find()) {
-            commands.add(new Command("systemctl status quorate-agent", node.isEmpty() ? "on each node" : there));
+        boolean isCut = !what.equals(problem.getWhat());
+        if (isCut && problem.getCommandsList().stream().allMatch(Hint.SHOW_AGENT_LOG::equals)) {
+            return List.of(new Command("clusterctl status", "has the whole text"));
         }
-        if (commands.isEmpty() && (what.contains(Discretion.CUT) || what.contains(Discretion.WITHHELD))) {
-            commands.add(new Command("clusterctl status", "has the whole text"));
+        return problem.getCommandsList().stream()
+                .map(line -> new Command(line, remark(line)))
+                .toList();
+    }
+
+    private String remark(String line) {
+        if (line.startsWith("clusterctl")) {
+            return line.endsWith(" N") ? "with a number for N" : "";
         }
-        if (commands.isEmpty() && AGENT_LOG.matcher(remedy).find()) {
-            commands.add(new Command("journalctl -u quorate-agent -n 100", there));
+        if (!problem.getNode().isEmpty()) {
+            return "on " + problem.getNode();
         }
-        return commands;
+        return line.equals(Hint.SHOW_AGENT_STATUS) ? "on each node" : "on that node";
     }
 
     /** @param remark where to run it, or what for; empty where that is plain */

@@ -5,6 +5,9 @@ import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.common.Operation;
+import io.quorate.common.Remark;
+import io.quorate.common.status.NodeRemarks;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.model.Epoch;
@@ -15,6 +18,7 @@ import io.quorate.consensus.model.Timeline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A node's status to and from its protobuf form, for the peer and the admin service. Stateless. */
 public final class NodeStatusCodec {
@@ -37,19 +41,20 @@ public final class NodeStatusCodec {
                 .setUpstream(status.upstream().map(NodeId::name).orElse(""))
                 .setSystemIdentifier(status.systemIdentifier().orElse(0L))
                 .setDataDirectory(StatusWords.encode(status.dataDirectory()))
-                .setNotElectable(status.notElectable().orElse(""))
+                .setNotElectable(status.notElectable().map(Remark::text).orElse(""))
                 .setGaveBackEpoch(status.gaveBackEpoch().map(Epoch::number).orElse(0L))
                 .setReplayPaused(status.replayPaused())
                 .setReplayDelay(status.replayDelay().orElse(""))
                 .setGuardAlive(status.guardAlive())
                 .setHoldsLease(status.holdsLease())
-                .setOperation(status.operation().orElse(""))
+                .setOperation(status.operation().map(Operation::text).orElse(""))
+                .setOperationCode(status.operation().map(Operation::id).orElse(""))
                 .setAgentVersion(status.agentVersion())
                 .setPostgresVersion(status.postgresVersion())
                 .setHttpUrl(status.httpUrl().orElse(""))
                 .setKnownFormat(status.formats().known())
                 .setStoredFormat(status.formats().stored());
-        encode(status.remarks(), message);
+        encode(status.remarks(), status.notElectable(), message);
         status.incarnation().ifPresent(incarnation -> message.setIncarnation(incarnation.word()));
         message.setLeavesSync(status.leavesSync()).setInMaintenance(status.isInMaintenance());
         status.admitsClients().ifPresent(message::setAdmitsClients);
@@ -68,11 +73,19 @@ public final class NodeStatusCodec {
         cut.renewals().ifPresent(message::setCutRenewals);
     }
 
-    private static void encode(Remarks remarks, io.quorate.proto.v1.NodeStatus.Builder message) {
-        message.setCause(remarks.cause().orElse(""))
+    private static void encode(
+            Remarks remarks, Optional<Remark> notElectable, io.quorate.proto.v1.NodeStatus.Builder message) {
+        List<Remark> notes = remarks.notes().stream().limit(MAX_PROBLEMS).toList();
+        List<Remark> problems = remarks.all().stream().limit(MAX_PROBLEMS).toList();
+        message.setCause(remarks.cause().map(Remark::text).orElse(""))
                 .setRestartWaits(remarks.restartWaits())
-                .addAllNotes(remarks.notes().stream().limit(MAX_PROBLEMS).toList())
-                .addAllProblems(remarks.all().stream().limit(MAX_PROBLEMS).toList());
+                .addAllNotes(notes.stream().map(Remark::text).toList())
+                .addAllProblems(problems.stream().map(Remark::text).toList());
+        Stream.of(problems.stream(), notes.stream(), notElectable.stream())
+                .flatMap(each -> each)
+                .distinct()
+                .map(NodeRemarks::toProto)
+                .forEach(message::addRemarks);
         remarks.health().map(HealthReportCodec::encode).ifPresent(message::setHealth);
         if (!remarks.backups().equals(BackupReport.NONE)) {
             message.setBackups(BackupReportCodec.encode(remarks.backups()));
@@ -98,7 +111,7 @@ public final class NodeStatusCodec {
                 knownEpoch("missed_epoch", message.getMissedEpoch()),
                 message.getLeavesSync(),
                 message.getInMaintenance(),
-                text(message.getNotElectable()),
+                remark(message, message.getNotElectable()),
                 knownEpoch("gave_back_epoch", message.getGaveBackEpoch()),
                 message.getReplayPaused(),
                 text(message.getReplayDelay()),
@@ -109,7 +122,7 @@ public final class NodeStatusCodec {
                 message.hasLeaseFigures()
                         ? Optional.of(LeaseReportCodec.decode(message.getLeaseFigures()))
                         : Optional.empty(),
-                text(message.getOperation()),
+                NodeRemarks.operation(message),
                 message.getAgentVersion(),
                 message.getPostgresVersion(),
                 text(message.getHttpUrl()),
@@ -165,17 +178,22 @@ public final class NodeStatusCodec {
 
     private static Remarks remarks(io.quorate.proto.v1.NodeStatus message) {
         List<String> notes = message.getNotesList().stream().limit(MAX_PROBLEMS).toList();
-        List<String> problems = message.getProblemsList().stream()
+        List<Remark> problems = message.getProblemsList().stream()
                 .filter(text -> !text.equals(message.getCause()) && !notes.contains(text))
                 .limit(MAX_PROBLEMS)
+                .map(text -> NodeRemarks.withCode(message, text))
                 .toList();
         return new Remarks(
-                text(message.getCause()),
+                remark(message, message.getCause()),
                 problems,
-                notes,
+                notes.stream().map(text -> NodeRemarks.withCode(message, text)).toList(),
                 message.getRestartWaits(),
                 BackupReportCodec.decode(message.getBackups()),
                 message.hasHealth() ? Optional.of(HealthReportCodec.decode(message.getHealth())) : Optional.empty());
+    }
+
+    private static Optional<Remark> remark(io.quorate.proto.v1.NodeStatus message, String value) {
+        return text(value).map(text -> NodeRemarks.withCode(message, text));
     }
 
     private static NodeId node(String field, String name) throws CodecException {

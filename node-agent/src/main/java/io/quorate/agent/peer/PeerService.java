@@ -7,6 +7,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.transport.CallerGate;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.CommandCodec;
 import io.quorate.consensus.codec.ReplyCodec;
@@ -160,7 +161,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
 
         @Override
         public Runnable unknown(ProposalOutcome.Unknown outcome) {
-            return () -> fail(Status.ABORTED, "outcome unknown: " + outcome.reason());
+            return () -> fail(Status.ABORTED, LegacyText.OUTCOME_UNKNOWN + outcome.reason());
         }
 
         private void answer(CommandReply commandReply) {

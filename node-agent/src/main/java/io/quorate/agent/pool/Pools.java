@@ -6,6 +6,7 @@ import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.PoolReport;
@@ -146,7 +147,7 @@ public final class Pools {
 
     private void note(String what) {
         LOG.atWarn().addKeyValue("operation", "switchover").log(what);
-        journal.note(Note.of(state.get().lastEpoch(), what));
+        journal.note(Note.of(state.get().lastEpoch(), EventCode.POOL_NOT_PAUSED, what));
     }
 
     private boolean isPending(long switchover) {

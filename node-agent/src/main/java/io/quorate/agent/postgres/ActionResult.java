@@ -25,7 +25,9 @@ public sealed interface ActionResult<T> {
         FOR_DATA,
         /** Another server, on which the operation depends, failed while it ran. */
         SOURCE_LOST,
-        BEFORE_BEGIN
+        BEFORE_BEGIN,
+        /** The operation was abandoned because commits are waiting for a synchronous standby. */
+        COMMITS_BLOCKED
     }
 
     static <T> ActionResult<T> done(T value) {

@@ -4,6 +4,7 @@ import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -66,7 +67,7 @@ public interface PostgresServer {
 
     /** The same with what is known besides. Any thread. */
     default Remarks remarks() {
-        return Remarks.of(problems());
+        return Remarks.of(problems().stream().map(ProblemCode.UNKNOWN::remark).toList());
     }
 
     /** Runs initdb into an empty place, with checksums, and raises the fence. An interrupted run leaves it UNFINISHED. */

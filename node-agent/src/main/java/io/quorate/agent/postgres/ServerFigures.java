@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres;
 
+import io.quorate.common.LegacyText;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,7 +33,7 @@ public record ServerFigures(List<Slot> slots, Archiver archiver, Configuration c
 
         @Override
         public String toString() {
-            return parameter + " is " + running + ", and " + configured + " after a restart"
+            return LegacyText.pendingRestart(parameter, running, configured)
                     + (isPrimaryFirst ? ", the primary's first and in place" : "");
         }
     }

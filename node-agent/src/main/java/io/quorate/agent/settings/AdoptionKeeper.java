@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.local.AdoptedServer;
 import io.quorate.agent.postgres.local.AdoptedSettings;
 import io.quorate.agent.postgres.local.NodeSettings;
 import io.quorate.agent.process.PeriodicTask;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.ProposalOutcome;
@@ -140,7 +141,7 @@ public final class AdoptionKeeper implements AutoCloseable {
         String what = "records what " + self + "'s server was configured with before Quorate for all nodes: "
                 + settings.parameters().size() + " parameters, "
                 + settings.hbaLines().size() + " lines for clients";
-        untold = Optional.of(new Note(state.lastEpoch(), "", what, found.left(), ""));
+        untold = Optional.of(Note.of(state.lastEpoch(), EventCode.SETTINGS_ADOPTED, what, found.left()));
         boolean unused = isRecorded(state, settings);
     }
 
@@ -149,7 +150,7 @@ public final class AdoptionKeeper implements AutoCloseable {
         if (areSettingsRecorded(state)) {
             untold.ifPresent(journal::note);
             // Only once: another attempt may have found the same lines in files with other names.
-            untold.map(Note::facts).ifPresent(adopted::tell);
+            untold.map(Note::facts).map(EventCode::withoutCode).ifPresent(adopted::tell);
             untold = Optional.empty();
         }
     }
@@ -171,18 +172,17 @@ public final class AdoptionKeeper implements AutoCloseable {
         int standbys = view(state).dataMembersBut(Optional.of(self)).size();
         List<String> refusals = NodeSettings.refusals(next.get(), standbys);
         if (!refusals.isEmpty()) {
-            journal.note(new Note(
+            journal.note(Note.of(
                     state.lastEpoch(),
-                    "",
+                    EventCode.SLOTS_NOT_ADOPTED,
                     "leaves the slots that " + self + " had before Quorate there",
-                    refusals,
-                    ""));
+                    refusals));
             adopted.forgetSlots();
         } else if (next.get().equals(before)) {
             forgetSlots(adopted, state, lost);
         } else if (isRecorded(state, next.get())) {
             String what = "records the replication slots that " + self + "'s server had before Quorate for all nodes";
-            journal.note(Note.of(state.lastEpoch(), what));
+            journal.note(Note.of(state.lastEpoch(), EventCode.SLOTS_ADOPTED, what));
             forgetSlots(adopted, state, lost);
         }
     }
@@ -192,7 +192,7 @@ public final class AdoptionKeeper implements AutoCloseable {
             String what = "the primary lacks the replication slots " + String.join(", ", lost) + ", which " + self
                     + "'s server had before Quorate: make them with 'clusterctl settings set --add-slot', and give their"
                     + " consumers a new copy of the data";
-            journal.note(Note.of(state.lastEpoch(), what));
+            journal.note(Note.of(state.lastEpoch(), EventCode.SLOTS_NOT_ADOPTED, what));
             adopted.tell(List.of(what));
         }
         adopted.forgetSlots();

@@ -8,6 +8,7 @@ import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ArchiveReports;
 import io.quorate.agent.postgres.local.ServerArchive;
 import io.quorate.agent.process.PeriodicTask;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -85,7 +86,7 @@ public final class ArchiveKeeper implements AutoCloseable {
                 return false;
             }
             for (String event : archive.look(state.history(), reports(state), LIMIT)) {
-                journal.note(Note.of(state.lastEpoch(), event));
+                journal.note(Note.of(state.lastEpoch(), EventCode.WAL_ARCHIVE_CHECKED, event));
             }
         } else {
             follow(state.primary().orElseThrow(), archive);

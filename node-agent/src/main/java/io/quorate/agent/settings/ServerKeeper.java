@@ -4,6 +4,7 @@ import io.quorate.agent.journal.Journal;
 import io.quorate.agent.journal.Note;
 import io.quorate.agent.postgres.local.ServerUpkeep;
 import io.quorate.agent.process.PeriodicTask;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
@@ -73,7 +74,7 @@ public final class ServerKeeper implements AutoCloseable {
         }
         ServerUpkeep server = upkeep.orElseThrow();
         for (String event : server.look(promotion(state).isPresent(), LIMIT)) {
-            journal.note(Note.of(state.lastEpoch(), event));
+            journal.note(Note.of(state.lastEpoch(), EventCode.SERVER_REPAIRED, event));
         }
         return true;
     }

@@ -6,6 +6,7 @@ import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.local.NodeSettings;
 import io.quorate.agent.process.PeriodicTask;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -62,7 +63,7 @@ public final class SlotKeeper implements AutoCloseable {
                         !promotion.holder().equals(self) && state.members().containsKey(promotion.holder()))
                 .map(promotion -> Upstream.of(state, board.all()));
         for (String event : server.keepSlots(state.postgresSettings(), primary, LIMIT)) {
-            journal.note(Note.of(state.lastEpoch(), event));
+            journal.note(Note.of(state.lastEpoch(), EventCode.SLOT_DATA_LOST, event));
         }
     }
 

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.LeaseReport;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
@@ -31,6 +34,7 @@ class MetricsTest {
                 .says(NodeSnapshotBuilder.primaryStatus().leaseReport(report()));
 
         assertThat(linesOf(snapshot, "quorate_"))
+                .filteredOn(line -> !line.startsWith("quorate_problem "))
                 .containsExactly(
                         "quorate_acknowledgements_missing 0.0",
                         "quorate_epoch 1.0",
@@ -164,6 +168,31 @@ class MetricsTest {
                 Optional.of(Duration.ofMillis(31)),
                 1_000,
                 Optional.empty());
+    }
+
+    @Test
+    void each_active_problem_code_has_one_series() {
+        Remarks remarks = new Remarks(
+                Optional.of(ProblemCode.CLONE_FAILED.remark("disk full")),
+                List.of(
+                        ProblemCode.RESTART_PENDING.remark("shared_buffers"),
+                        ProblemCode.RESTART_PENDING.remark("port")),
+                List.of(ProblemCode.LOAD_UNPROTECTED.remark("no cgroup")),
+                false);
+        NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.standby()
+                .says(StatusBuilder.standby("node-b", "node-a")
+                        .state(NodeState.STOPPED)
+                        .remarks(remarks));
+
+        assertThat(Metrics.of(snapshot.build())
+                        .lines()
+                        .filter(line -> line.startsWith("quorate_problem{") && line.contains("scope=\"node\"")))
+                .extracting(line -> line.replaceFirst(".*code=\"(\\w+)\".*severity=\"(\\w+)\"}", "$1 $2"))
+                .containsOnlyOnce(
+                        "clone_failed warning 1.0",
+                        "load_unprotected note 1.0",
+                        "not_streaming warning 1.0",
+                        "restart_pending warning 1.0");
     }
 
     /** Without labels. */

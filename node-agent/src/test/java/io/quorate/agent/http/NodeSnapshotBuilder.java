@@ -133,6 +133,7 @@ final class NodeSnapshotBuilder {
                 state,
                 new Leadership(3, leader, false),
                 leader.map(known -> NOW),
-                others);
+                others,
+                Optional.empty());
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.agent.peer.ScriptedLog;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.log.ProposalOutcome;
@@ -39,7 +40,7 @@ class ReplicatedJournalTest {
     void notes_are_recorded_in_their_order_with_node_and_time() {
         log.answering(this::apply);
 
-        journal.note(Note.of(ClusterStates.EPOCH, "first"));
+        journal.note(Note.of(ClusterStates.EPOCH, EventCode.FENCED, "first"));
         journal.note(Note.asked(ClusterStates.EPOCH, "second", "anna"));
 
         awaitRecorded("first", "second");
@@ -54,7 +55,7 @@ class ReplicatedJournalTest {
         log.state(ClusterStates.expired()).answering(this::apply);
         long begin = System.nanoTime();
 
-        journal.note(Note.of(ClusterStates.EPOCH, "first"));
+        journal.note(Note.of(ClusterStates.EPOCH, EventCode.FENCED, "first"));
 
         awaitRecorded("first");
         assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(Duration.ofMillis(900));
@@ -68,9 +69,9 @@ class ReplicatedJournalTest {
             return tries.incrementAndGet() == 1 ? new ProposalOutcome.Unknown("the answer got lost") : outcome;
         });
 
-        journal.note(Note.of(ClusterStates.EPOCH, "first"));
+        journal.note(Note.of(ClusterStates.EPOCH, EventCode.FENCED, "first"));
         awaitRecorded("first");
-        journal.note(Note.of(ClusterStates.EPOCH, "second"));
+        journal.note(Note.of(ClusterStates.EPOCH, EventCode.FENCED, "second"));
 
         awaitRecorded("first", "second");
     }
@@ -80,7 +81,7 @@ class ReplicatedJournalTest {
         List<String> notes = IntStream.range(0, 2 * ReplicatedJournal.LONGEST_QUEUE)
                 .mapToObj(i -> "note " + i)
                 .toList();
-        notes.forEach(note -> journal.note(Note.of(ClusterStates.EPOCH, note)));
+        notes.forEach(note -> journal.note(Note.of(ClusterStates.EPOCH, EventCode.FENCED, note)));
 
         log.answering(this::apply);
 

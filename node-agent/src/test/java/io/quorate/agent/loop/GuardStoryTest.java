@@ -62,7 +62,7 @@ class GuardStoryTest {
         cluster.passUntil(SOON, "node-c serves in epoch 2", () -> cluster.isServedIn(2));
 
         assertThat(cluster.c().server().serves()).as(cluster.toString()).isTrue();
-        assertThat(cluster.b().status().notElectable().orElseThrow()).contains("its guard needs up to 3000 ms");
+        assertThat(cluster.b().status().notElectable().orElseThrow().text()).contains("its guard needs up to 3000 ms");
         restart.open();
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.loop.FakeSteps.Step;
 import io.quorate.agent.observation.NodeRole;
-import io.quorate.agent.observation.Remarks;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.model.Epoch;
@@ -160,7 +160,7 @@ class HandOverStoryTest {
         cluster.pass(Duration.ofSeconds(10));
 
         assertThat(cluster.a().server().serves()).as(cluster.toString()).isTrue();
-        assertThat(cluster.a().status().operation().orElseThrow())
+        assertThat(cluster.a().status().operation().orElseThrow().text())
                 .contains("waiting, because PostgreSQL would not stop")
                 .contains("process 4711");
         Gate restart = cluster.crash(cluster.c());
@@ -194,7 +194,7 @@ class HandOverStoryTest {
 
     @Test
     void a_primary_is_not_stopped_for_a_target_that_is_slow() {
-        cluster.b().server().report(Remarks.SLOW + "it answers health checks late");
+        cluster.b().server().report(ProblemCode.POSTGRES_SLOW.remark("it answers health checks late"));
         cluster.pass(Duration.ofSeconds(1));
 
         begin();

@@ -9,6 +9,8 @@ import io.quorate.agent.observation.Replication;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.OperationCode;
+import io.quorate.common.Remark;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,14 +18,14 @@ import org.junit.jupiter.api.Test;
 
 /** For how long people are told of what has failed, and what the looks at a server add up to. */
 class LoopMemoryTest {
-    private static final String FAILURE = "cloning failed: no free sender";
+    private static final Remark FAILURE = StandbyActions.CLONING.failure("no free sender");
 
     private final AtomicLong now = new AtomicLong(1);
     private final LoopMemory memory = new LoopMemory(now::get, CrashPolicy.DEFAULT);
 
     @BeforeEach
     void fail_a_clone() {
-        memory.operationStarted(StatusWriter.CLONING, false);
+        memory.operationStarted(StandbyActions.CLONING, false);
         memory.cloned(ActionResult.failed("no free sender"));
         memory.operationFailed(FAILURE);
     }
@@ -71,7 +73,7 @@ class LoopMemoryTest {
         memory.sawServer(without, true);
         assertThat(memory.view().orphaned()).contains(Duration.ofMillis(70));
 
-        memory.operationStarted("starting", false);
+        memory.operationStarted(OperationCode.START.named("starting"), false);
         memory.trackSilence(without);
         assertThat(memory.view().orphaned()).isEmpty();
     }
@@ -105,7 +107,7 @@ class LoopMemoryTest {
 
     @Test
     void a_failed_clone_is_told_also_when_the_data_of_before_are_in_use_again() {
-        memory.operationStarted("following", false);
+        memory.operationStarted(OperationCode.FOLLOW.named("following"), false);
         memory.operationSucceeded();
 
         assertThat(memory.remarks(Remarks.NONE).problems()).containsExactly(FAILURE);
@@ -113,9 +115,9 @@ class LoopMemoryTest {
 
     @Test
     void the_next_clone_is_not_told_with_the_failure_of_the_last_one() {
-        memory.operationStarted("following", false);
+        memory.operationStarted(OperationCode.FOLLOW.named("following"), false);
         memory.operationSucceeded();
-        memory.operationStarted(StatusWriter.CLONING, false);
+        memory.operationStarted(StandbyActions.CLONING, false);
 
         assertThat(memory.remarks(Remarks.NONE).problems()).isEmpty();
     }
@@ -124,11 +126,11 @@ class LoopMemoryTest {
     void what_has_failed_and_is_no_longer_needed_is_forgotten_while_the_server_is_sound() {
         pass(Duration.ofMinutes(9));
         memory.sawServer(seen(ServerProcess.PRIMARY), true);
-        assertThat(memory.failure()).isEqualTo(FAILURE);
+        assertThat(memory.failure()).contains(FAILURE);
 
         pass(Duration.ofMinutes(2));
         memory.sawServer(seen(ServerProcess.DOWN), true);
-        assertThat(memory.failure()).isEqualTo(FAILURE);
+        assertThat(memory.failure()).contains(FAILURE);
 
         memory.sawServer(seen(ServerProcess.PRIMARY), true);
         assertThat(memory.failure()).isEmpty();

@@ -14,6 +14,7 @@ import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.common.OperationCode;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.InMemoryLogs;
 import io.quorate.consensus.log.Proposals;
@@ -257,7 +258,7 @@ final class LoopNode {
         }
         boolean isBusy = board.statusOf(id)
                 .flatMap(NodeStatus::operation)
-                .filter(operation -> !operation.startsWith(StatusWriter.WAITING))
+                .filter(operation -> operation.code() != OperationCode.SWITCHOVER_POSTPONED)
                 .isPresent();
         boolean isHeld = server.steps().isHeld() || standstill.isOn();
         boolean waits = isHeld || running.get().log().holdsOperation();
@@ -271,7 +272,9 @@ final class LoopNode {
     public String toString() {
         String said = board.statusOf(id)
                 .map(status -> status.role() + " " + status.state()
-                        + status.operation().map(name -> ", operation " + name).orElse("") + ", problems "
+                        + status.operation()
+                                .map(name -> ", operation " + name.text())
+                                .orElse("") + ", problems "
                         + status.problems())
                 .orElse("nothing");
         String own = agent.map(running ->

@@ -8,6 +8,7 @@ import io.quorate.agent.observation.Observations;
 import io.quorate.agent.observation.Replication;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.common.OperationCode;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Lsn;
@@ -103,7 +104,7 @@ class PollingRateTest {
 
     @Test
     void an_operation_needs_no_looks_beside_it() {
-        memory.operationStarted("cutting the receiver", false);
+        memory.operationStarted(OperationCode.STOP_WAL_RECEIVER.named("cutting the receiver"), false);
 
         assertThat(isDue(ClusterStates.expired(), ServerProcess.IN_RECOVERY, true))
                 .isFalse();

@@ -3,6 +3,8 @@ package io.quorate.agent.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.observation.SwitchoverActivity;
+import io.quorate.common.OperationCode;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -50,17 +52,17 @@ class PutOffHandOverTest {
     @Test
     void each_attempt_says_what_is_waited_for_until_it_gets_on() {
         LoopMemory memory = new LoopMemory(() -> now, CrashPolicy.DEFAULT);
-        memory.operationStarted("switchover", false);
+        memory.operationStarted(OperationCode.SWITCHOVER.named("switchover"), false);
         assertThat(memory.beginHandOver(1)).isTrue();
-        assertThat(memory.view().operation()).contains("switchover");
+        assertThat(memory.view().operation()).contains(OperationCode.SWITCHOVER.named("switchover"));
         memory.handedOver(1, new HandOverOperation.End.PutOff("a session stays", 0));
         memory.operationSucceeded();
         pass(Duration.ofSeconds(1));
 
-        memory.operationStarted("switchover", false);
+        memory.operationStarted(OperationCode.SWITCHOVER.named("switchover"), false);
         assertThat(memory.beginHandOver(1)).isTrue();
 
-        assertThat(memory.view().operation()).contains(StatusWriter.WAITING + "a session stays");
+        assertThat(memory.view().operation()).contains(SwitchoverActivity.postponed("a session stays"));
     }
 
     private void pass(Duration time) {

@@ -10,6 +10,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.common.OperationCode;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.List;
@@ -77,7 +78,7 @@ class ServerRequestsTest {
         var answer = asked(ServerRequest.RESTART);
         coordinator.begun();
         coordinator.stopped(ActionResult.done());
-        memory.operationStarted("starting", false);
+        memory.operationStarted(OperationCode.START.named("starting"), false);
         ServerObservation down = Observations.server(ServerProcess.DOWN, Replication.NONE, true);
         coordinator.look(down, new Epoch(7));
 

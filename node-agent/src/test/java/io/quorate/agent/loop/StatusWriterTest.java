@@ -18,6 +18,8 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.LeaseArithmetic;
@@ -76,7 +78,7 @@ class StatusWriterTest {
                                 view(VACANT, RESERVED, ServerProcess.UNRESPONSIVE),
                                 Optional.empty(),
                                 Optional.empty(),
-                                "",
+                                Optional.empty(),
                                 Remarks.NONE)
                         .admitsClients())
                 .isEmpty();
@@ -105,7 +107,7 @@ class StatusWriterTest {
 
         NodeStatus standby = status(ServerProcess.REFUSING);
         assertThat(standby.role()).isEqualTo(NodeRole.UNKNOWN);
-        assertThat(standby.notElectable()).contains("refuses its agent: it could not be promoted");
+        assertThat(standby.notElectable().map(Remark::code)).contains(ProblemCode.AGENT_LOGIN_REFUSED);
         assertThat(standby.admitsClients()).isEmpty();
     }
 
@@ -123,14 +125,17 @@ class StatusWriterTest {
                 ServerProcess.IN_RECOVERY,
                 RESERVED,
                 new LoopPast().told(new UpstreamAnswer(VACANT.lastEpoch(), end, verdict, "it would get what follows")));
-        Remarks ofServer = new Remarks(complaint, List.of(), List.of(), false);
-        return writer.write(view, Optional.empty(), Optional.empty(), "", ofServer)
+        Remarks ofServer =
+                new Remarks(complaint.map(ProblemCode.WAL_RECEIVER_ERROR::remark), List.of(), List.of(), false);
+        return writer.write(view, Optional.empty(), Optional.empty(), Optional.empty(), ofServer)
                 .remarks()
-                .cause();
+                .cause()
+                .map(Remark::text);
     }
 
     private NodeStatus status(ServerProcess process) {
-        return writer.write(view(VACANT, RESERVED, process), Optional.empty(), Optional.empty(), "", Remarks.NONE);
+        return writer.write(
+                view(VACANT, RESERVED, process), Optional.empty(), Optional.empty(), Optional.empty(), Remarks.NONE);
     }
 
     private static ClusterState asked(Switchover.Kind kind, NodeId to) {
@@ -146,7 +151,7 @@ class StatusWriterTest {
 
     private NodeStatus status(ClusterState state, Timeline timeline) {
         NodeView view = view(state, timeline, ServerProcess.IN_RECOVERY);
-        return writer.write(view, Optional.empty(), Optional.empty(), "", Remarks.NONE);
+        return writer.write(view, Optional.empty(), Optional.empty(), Optional.empty(), Remarks.NONE);
     }
 
     private static NodeView view(ClusterState state, Timeline timeline, ServerProcess process) {

@@ -3,11 +3,14 @@ package io.quorate.agent.loop;
 import io.quorate.agent.loop.FakeSteps.Step;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /** Where a test holds a fake server, breaks it, or cuts it off. */
 abstract class SteeredServer extends CountedServer {
@@ -16,7 +19,7 @@ abstract class SteeredServer extends CountedServer {
     final FakeHang hang = new FakeHang();
     final FakeSenders senders = new FakeSenders();
 
-    private volatile List<String> progress = List.of();
+    private volatile List<Remark> progress = List.of();
 
     SteeredServer(FakeServers world, NodeId node) {
         super(world);
@@ -25,12 +28,21 @@ abstract class SteeredServer extends CountedServer {
 
     /** Sets the progress notes. A recovery advances while there is one. */
     final void report(String... notes) {
-        progress = List.of(notes);
+        progress =
+                Stream.of(notes).map(ProblemCode.OPERATION_IN_PROGRESS::remark).toList();
+    }
+
+    final void report(Remark note) {
+        progress = List.of(note);
     }
 
     @Override
     public final Remarks remarks() {
-        return new Remarks(Optional.empty(), problems(), progress, false);
+        return new Remarks(
+                Optional.empty(),
+                problems().stream().map(ProblemCode.UNKNOWN::remark).toList(),
+                progress,
+                false);
     }
 
     @Override

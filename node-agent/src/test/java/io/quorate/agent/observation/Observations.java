@@ -1,5 +1,7 @@
 package io.quorate.agent.observation;
 
+import io.quorate.common.LegacyText;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Epoch;
@@ -69,7 +71,7 @@ public final class Observations {
                 status.dataDirectory(),
                 status.upstream(),
                 status.cut(),
-                Optional.of(reason));
+                Optional.of(LegacyText.remark(reason)));
     }
 
     private static NodeStatus status(
@@ -78,7 +80,7 @@ public final class Observations {
             DataDirectory directory,
             Optional<NodeId> upstream,
             Optional<CutPosition> cut,
-            Optional<String> notElectable) {
+            Optional<Remark> notElectable) {
         return new NodeStatus(
                 node,
                 "process-1",

@@ -5,12 +5,19 @@ import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.common.EventCode;
+import io.quorate.common.LegacyText;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.DecisionLog;
@@ -19,36 +26,65 @@ import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Vacancy;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class DiscretionTest {
     private static final String SECRET = "hunter2";
     private static final String FAILURE = "promoting failed: FATAL: invalid value \"" + SECRET + "\"";
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            PostgreSQL does not answer                             | PostgreSQL does not answer
-            starting failed: FATAL: invalid value "hunter2"        | starting failed …
-            PostgreSQL says: password=hunter2 is wrong             | PostgreSQL says …
-            the WAL archive takes nothing: curl -u hunter2 failed  | the WAL archive takes nothing …
-            put right what the nodes need: ALTER ROLE SET a = 'b'  | put right what the nodes need …
-            its hook for the role primary has failed: see its log  | its hook for the role primary has failed …
-            library hunter2 is not installed here                  | says something that is not shown without a login
-            a sentence that somebody adds later                    | says something that is not shown without a login
-            """)
-    void of_what_a_node_says_only_a_known_beginning_is_shown(String said, String shown) {
-        assertThat(Discretion.ofNode(said)).isEqualTo(shown);
+    @Test
+    void no_code_reveals_the_text_of_a_problem_or_note() {
+        List<Remark> remarks = Stream.concat(
+                        Stream.of(ProblemCode.values()).map(ProblemCode::id), Stream.of("of_a_later_version"))
+                .map(id -> new Remark(id, id + " " + SECRET, ""))
+                .toList();
+        for (Remark remark : remarks) {
+            List<StatusBuilder> nodes = List.of(
+                    StatusBuilder.primary(NODE_A.name())
+                            .remarks(new Remarks(Optional.empty(), List.of(), List.of(remark), false)),
+                    StatusBuilder.standby(NODE_B.name(), NODE_A.name()).remarks(Remarks.of(List.of(remark))),
+                    StatusBuilder.standby(NODE_C.name(), NODE_A.name())
+                            .state(NodeState.STOPPED)
+                            .remarks(new Remarks(Optional.of(remark), List.of(), List.of(), false)));
+
+            ObjectNode now = NowDocument.of(Sights.IDENTITY, Sights.of(ClusterStates.healthy(), nodes), new Arrivals());
+
+            assertThat(now.toString())
+                    .doesNotContain(SECRET)
+                    .contains(remark.code().summary());
+            assertThat(now.path("problems").findValuesAsText("code")).contains(remark.id());
+        }
     }
 
     @Test
-    void of_a_setting_that_waits_for_a_restart_only_the_name_is_shown() {
-        PendingRestart pending = new PendingRestart("cluster_name", "a is b, and\nc", SECRET, false);
+    void the_public_value_of_an_unknown_code_is_withheld() {
+        assertThat(Discretion.ofNode(new Remark("of_a_later_version", "text", SECRET)))
+                .doesNotContain(SECRET);
+    }
 
-        assertThat(List.of(pending, pending.afterPrimary()))
-                .extracting(each -> Discretion.ofNode(each.toString()))
-                .containsOnly("cluster_name waits for a restart");
+    @Test
+    void an_unknown_or_postponed_operation_is_shown_by_its_summary() {
+        assertThat(List.of(
+                        new Operation("of_a_later_version", SECRET), OperationCode.SWITCHOVER_POSTPONED.named(SECRET)))
+                .allSatisfy(operation -> assertThat(Discretion.ofOperation(operation))
+                        .isEqualTo(operation.code().summary() + Discretion.CUT));
+    }
+
+    @Test
+    void the_code_of_an_event_decides_whether_its_text_is_shown() {
+        for (EventCode code : EventCode.values()) {
+            DecisionLog log = DecisionLog.EMPTY.with(List.of(event("", SECRET, "", code.asFact())));
+
+            JsonNode event = EventsDocument.of(log, new Arrivals(), Long.MAX_VALUE)
+                    .path("events")
+                    .get(0);
+
+            assertThat(event.path("code").asText()).isEqualTo(code.id());
+            assertThat(event.path("what").asText())
+                    .isEqualTo(code.isTextPublic() ? SECRET : code.summary() + Discretion.CUT);
+            assertThat(event.path("is_cut").asBoolean()).isEqualTo(!code.isTextPublic());
+        }
     }
 
     @Test
@@ -60,9 +96,10 @@ class DiscretionTest {
                 StatusBuilder.standby(NODE_B.name(), NODE_A.name())
                         .state(NodeState.STOPPED)
                         .remarks(new Remarks(
-                                Optional.of("starting failed: no space left for " + SECRET),
-                                List.of(new PendingRestart("cluster_name", "x", SECRET, false).toString()),
-                                List.of("not for all nodes: " + SECRET),
+                                Optional.of(LegacyText.remark("starting failed: no space left for " + SECRET)),
+                                List.of(LegacyText.remark(
+                                        new PendingRestart("cluster_name", "x", SECRET, false).toString())),
+                                List.of(LegacyText.remark("not for all nodes: " + SECRET)),
                                 true)),
                 StatusBuilder.standby(NODE_C.name(), NODE_A.name()).replayDelay(SECRET));
 
@@ -71,7 +108,10 @@ class DiscretionTest {
 
             assertThat(now.toString())
                     .doesNotContain(SECRET)
-                    .contains("starting failed …", "make room on that disk", "\"restart_for\":[\"cluster_name\"]");
+                    .contains(
+                            ProblemCode.START_FAILED.summary(),
+                            "make room on that disk",
+                            "\"restart_for\":[\"cluster_name\"]");
         }
     }
 
@@ -130,11 +170,15 @@ class DiscretionTest {
 
     @Test
     void the_files_of_a_damaged_backup_are_shown_and_no_other_path() {
-        String damaged = BackupAlarm.BACKUP_DAMAGED.problem("20261227-134904F has invalid page checksums in ");
-        String relations = damaged + "base/5/16391, pg_tblspc/16384/PG_15_202209061/5/16400_fsm.1 and 3 more files";
+        String files = "base/5/16391, pg_tblspc/16384/PG_15_202209061/5/16400_fsm.1";
 
-        assertThat(Discretion.ofNode(relations)).isEqualTo(relations);
-        assertThat(Discretion.ofNode(damaged + "/srv/secret"))
-                .isEqualTo("the newest backup is damaged" + Discretion.CUT);
+        assertThat(BackupAlarm.BACKUP_DAMAGED
+                        .remark("20261227-134904F has invalid page checksums in " + files)
+                        .publicValue())
+                .isEqualTo("20261227-134904F, " + files);
+        assertThat(BackupAlarm.BACKUP_DAMAGED
+                        .remark("/srv/base/5/1, base/secret")
+                        .publicValue())
+                .isEmpty();
     }
 }

@@ -54,7 +54,8 @@ class PageTest {
                 ClusterStates.healthy(),
                 new Leadership(1, Optional.empty(), false),
                 Optional.empty(),
-                Map.of());
+                Map.of(),
+                Optional.empty());
         server = HttpServer.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 "a test",

@@ -2,9 +2,8 @@ package io.quorate.agent.page;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.operator.Harm;
-import io.quorate.consensus.model.ClusterStates;
-import java.util.Optional;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.status.ProblemList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,18 +11,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TroubleTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            paused    | clusterctl resume                                                 | clusterctl resume
-            is away   | when you are done: clusterctl member set n2 --maintenance off     | clusterctl member set n2 --maintenance off
-            no proof  | make one with 'clusterctl backup now'; 'clusterctl backup verify' | clusterctl backup now, clusterctl backup verify
-            paused    | SELECT pg_wal_replay_resume() on it                               | SELECT pg_wal_replay_resume()
-            no clone  | mend that, then 'clusterctl reinit'                               | clusterctl reinit node-b
-            is silent | check its host, its agent, and the network                        | systemctl status quorate-agent
-            failed …  | the log of its agent says more                                    | clusterctl status
-            is down   | the log of its agent says more                                    | journalctl -u quorate-agent -n 100
-            clones    | wait: it is on its way back                                       | ``
+            paused             | false | clusterctl resume
+            maintenance        | false | clusterctl member set n2 --maintenance off
+            proof_failed       | true  | clusterctl backup now --type full, clusterctl backup verify
+            replay_paused      | false | SELECT pg_wal_replay_resume()
+            clone_failed       | true  | clusterctl reinit n2
+            node_unreachable   | false | systemctl status quorate-agent
+            start_failed       | true  | clusterctl status
+            postgres_stopped   | false | journalctl -u quorate-agent -n 100
+            data_replaced      | false | ``
             """)
-    void a_remedy_has_its_commands_to_copy(String what, String remedy, String commands) {
-        Trouble trouble = new Trouble(Harm.NODE, Optional.of(ClusterStates.NODE_B), what, remedy);
+    void a_remedy_has_its_commands_to_copy(String code, boolean isCut, String commands) {
+        Trouble trouble =
+                new Trouble(ProblemList.problem("n2", ProblemCode.of(code), "detail"), isCut ? "summary" : "detail");
 
         assertThat(trouble.commands().stream().map(Trouble.Command::line).collect(Collectors.joining(", ")))
                 .isEqualTo(commands);

@@ -7,12 +7,18 @@ import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.common.Harm;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
@@ -140,5 +146,49 @@ final class NodeStatusCodecTest {
         assertThatThrownBy(() -> NodeStatusCodec.decode(message))
                 .isInstanceOf(CodecException.class)
                 .hasMessageContaining("state");
+    }
+
+    @Test
+    void codes_reach_the_reader_whatever_the_wording() throws CodecException {
+        Remarks remarks = new Remarks(
+                Optional.of(ProblemCode.CLONE_FAILED.remark("one")),
+                List.of(
+                        ProblemCode.RESTART_PENDING.remark("two").withPublicValue("port"),
+                        new Remark("of_a_later_version", "three", "")),
+                List.of(ProblemCode.POSTGRES_SLOW.remark("four")),
+                true);
+        NodeStatus status = StatusBuilder.primary("node-a")
+                .operation(OperationCode.SWITCHOVER_POSTPONED.named("five"))
+                .remarks(remarks)
+                .build();
+
+        assertThat(NodeStatusCodec.decode(NodeStatusCodec.encode(status))).isEqualTo(status);
+    }
+
+    @Test
+    void the_codes_of_a_released_agent_are_derived_from_its_texts() throws CodecException {
+        Operation cloning = OperationCode.CLONE.named("cloning");
+        NodeStatus status = StatusBuilder.primary("node-a")
+                .operation(cloning)
+                .remarks(Remarks.of(List.of(cloning.failure("disk full"))))
+                .build();
+
+        assertThat(NodeStatusCodec.decode(NodeStatusCodec.encode(status).toBuilder()
+                        .clearRemarks()
+                        .clearOperationCode()
+                        .build()))
+                .isEqualTo(status);
+    }
+
+    @Test
+    void every_health_condition_and_backup_alarm_has_the_problem_code_of_its_name() {
+        for (HealthCondition condition : HealthCondition.values()) {
+            assertThat(condition.issue("detail").remark().id()).isEqualTo(condition.code());
+            assertThat(condition.problemCode().harm() == Harm.WRITES_WAIT)
+                    .isEqualTo(condition.effect() == HealthCondition.Effect.WRITES_REFUSED);
+        }
+        for (BackupAlarm alarm : BackupAlarm.values()) {
+            assertThat(alarm.remark("detail").id()).isEqualTo(alarm.word());
+        }
     }
 }

@@ -8,6 +8,9 @@ import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.Remarks;
+import io.quorate.common.LegacyText;
+import io.quorate.common.Operation;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -41,7 +44,7 @@ public final class StatusBuilder {
     private boolean isInMaintenance;
     private Optional<CutPosition> cut = Optional.empty();
     private Optional<Epoch> missed = Optional.empty();
-    private Optional<String> notElectable = Optional.empty();
+    private Optional<Remark> notElectable = Optional.empty();
     private Optional<Epoch> gaveBackEpoch = Optional.empty();
     private boolean replayPaused;
     private Optional<String> replayDelay = Optional.empty();
@@ -50,7 +53,7 @@ public final class StatusBuilder {
     private boolean holdsLease;
     private Optional<Duration> leaseRemaining = Optional.empty();
     private Optional<LeaseReport> leaseReport = Optional.empty();
-    private Optional<String> operation = Optional.empty();
+    private Optional<Operation> operation = Optional.empty();
     private Optional<String> httpUrl = Optional.empty();
     private Optional<Boolean> takesTls = Optional.empty();
     private Optional<WalPosition> archived = Optional.empty();
@@ -166,7 +169,7 @@ public final class StatusBuilder {
     }
 
     public StatusBuilder notElectable(String why) {
-        notElectable = Optional.of(why);
+        notElectable = Optional.of(LegacyText.remark(why));
         return this;
     }
 
@@ -229,12 +232,16 @@ public final class StatusBuilder {
     }
 
     public StatusBuilder operation(String text) {
-        operation = Optional.of(text);
+        return operation(LegacyText.operation(text));
+    }
+
+    public StatusBuilder operation(Operation running) {
+        operation = Optional.of(running);
         return this;
     }
 
     public StatusBuilder problem(String text) {
-        return remarks(Remarks.of(List.of(text)));
+        return remarks(Remarks.of(List.of(LegacyText.remark(text))));
     }
 
     public StatusBuilder remarks(Remarks text) {

@@ -15,6 +15,7 @@ import io.quorate.agent.postgres.local.AdoptedServer;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.OwnData;
 import io.quorate.agent.process.DataDirectoryProcesses;
+import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterState;
@@ -111,8 +112,10 @@ class AdoptionKeeperTest {
         assertThat(notes)
                 .as("once it is recorded, whatever became of the proposal")
                 .singleElement()
-                .satisfies(note ->
-                        assertThat(note.facts()).singleElement().asString().startsWith("port ("));
+                .satisfies(note -> assertThat(EventCode.withoutCode(note.facts()))
+                        .singleElement()
+                        .asString()
+                        .startsWith("port ("));
         assertThat(server.remarks().notes()).singleElement().asString().contains("port (");
     }
 

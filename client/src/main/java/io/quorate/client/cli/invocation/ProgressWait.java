@@ -2,6 +2,7 @@ package io.quorate.client.cli.invocation;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
+import io.quorate.common.ProblemCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Problem;
 import java.time.Duration;
@@ -18,8 +19,6 @@ import java.util.function.Function;
  * Progress is a message of the call, or a change of the node's progress note in the status.
  */
 public final class ProgressWait {
-    /** Marks the notes in which an agent reports progress. */
-    private static final String IN_PROGRESS = " in progress for ";
 
     private static final Duration OPEN_ENDED = Duration.ofDays(365);
     private static final Duration POLL = Duration.ofSeconds(5);
@@ -56,8 +55,8 @@ public final class ProgressWait {
     public void observe(ClusterStatus status, String node) {
         Optional<String> note = status.getProblemsList().stream()
                 .filter(problem -> problem.getNode().equals(node))
+                .filter(problem -> ProblemCode.of(problem.getCode()) == ProblemCode.OPERATION_IN_PROGRESS)
                 .map(Problem::getWhat)
-                .filter(what -> what.contains(IN_PROGRESS))
                 .findFirst();
         if (note.isEmpty() || note.get().equals(lastNote)) {
             return;

@@ -3,6 +3,7 @@ package io.quorate.client.cli.invocation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.Outcome;
+import io.quorate.common.ProblemCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Problem;
 import java.time.Duration;
@@ -61,7 +62,10 @@ class ProgressWaitTest {
 
     private static ClusterStatus statusWithNote(String note) {
         return ClusterStatus.newBuilder()
-                .addProblems(Problem.newBuilder().setNode("n1").setWhat(note))
+                .addProblems(Problem.newBuilder()
+                        .setCode(ProblemCode.OPERATION_IN_PROGRESS.id())
+                        .setNode("n1")
+                        .setWhat(note))
                 .build();
     }
 }

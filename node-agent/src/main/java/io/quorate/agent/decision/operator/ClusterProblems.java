@@ -7,6 +7,10 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SwitchoverActivity;
+import io.quorate.common.Hint;
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
@@ -44,49 +48,46 @@ final class ClusterProblems {
 
     private static Stream<Finding> notFounded(ClusterView view, AnswerSource vantage) {
         return when(
-                Harm.NO_PRIMARY,
+                ProblemCode.NOT_INITIALIZED,
                 !view.state().isFounded(),
-                "the cluster has not been founded yet",
-                "start every configured agent with --bootstrap; founding needs all of them");
+                LegacyText.NO_PRIMARY + ": the cluster has not been initialized yet");
     }
 
     private static Stream<Finding> minority(ClusterView view, AnswerSource vantage) {
-        String remedy = "start the agents that are down, or mend the network between them; writes end until then";
+
         if (vantage.leader().isEmpty()) {
             return when(
-                    Harm.NO_PRIMARY,
+                    ProblemCode.NO_QUORUM,
                     true,
-                    "no coordinator: " + vantage.node() + " sees no majority of the voters",
-                    remedy);
+                    "no coordinator: " + vantage.node() + " sees no majority of the voters");
         }
         boolean isUnconfirmed = vantage.isCoordinating() && !vantage.isConfirmed();
         return when(
-                Harm.NO_PRIMARY,
+                ProblemCode.NO_QUORUM,
                 isUnconfirmed,
-                "coordinator " + vantage.node() + " did not reach a majority of the voters",
-                remedy);
+                "coordinator " + vantage.node() + " did not reach a majority of the voters");
     }
 
     private static Stream<Finding> released(ClusterView view, AnswerSource vantage) {
-        return view.state().release().stream()
-                .map(release -> Finding.ofCluster(
-                        Harm.NO_PRIMARY,
-                        "no primary: " + release.words()
-                                + (release.isFinished() ? "" : because(view, release.holder())),
-                        release.isFinished()
-                                ? "run 'quorate-agent stop' on " + release.holder()
-                                        + ", which waits until the data are free, then start PostgreSQL there as you would without Quorate"
-                                : remedyForRelease(view, release.holder())));
+        return view.state().release().stream().map(release -> {
+            String what = LegacyText.NO_PRIMARY + ": " + release.words();
+            NodeId holder = release.holder();
+            return release.isFinished()
+                    ? Finding.ofCluster(ProblemCode.DETACHED, holder, what)
+                    : detaching(view, holder, what + because(view, holder));
+        });
     }
 
-    private static String remedyForRelease(ClusterView view, NodeId holder) {
+    private static Finding detaching(ClusterView view, NodeId holder, String what) {
+        Finding finding = Finding.ofCluster(ProblemCode.DETACHING, holder, what);
         String wayBack = "'clusterctl release --cancel' has the cluster go on";
         if (!view.isReachable(holder)) {
-            return "start the agent on " + holder + ", which has to stop PostgreSQL there; " + wayBack;
+            return finding.withHint(Hint.of(
+                    "start the agent on " + holder + ", which has to stop PostgreSQL there; " + wayBack,
+                    "clusterctl release --cancel",
+                    Hint.SHOW_AGENT_STATUS));
         }
-        return cause(view, holder).isPresent()
-                ? wayBack
-                : "wait until PostgreSQL on " + holder + " has stopped; " + wayBack;
+        return cause(view, holder).isPresent() ? finding.withAdvice(wayBack) : finding;
     }
 
     private static Stream<Finding> noPrimary(ClusterView view, AnswerSource vantage) {
@@ -101,53 +102,61 @@ final class ClusterProblems {
         NodeId holder = lease.holder();
         if (vantage.leader().isEmpty()) {
             // Here no lease ends and no promotion comes, however long one waits.
-            return when(
-                    Harm.NO_PRIMARY,
-                    true,
-                    "no known primary: the last that " + vantage.node() + " has heard is that " + holder
-                            + " holds the lease of epoch " + lease.epoch(),
-                    "ask the other nodes: a majority of them may have gone on without " + vantage.node());
+            return Stream.of(Finding.ofCluster(
+                    ProblemCode.PRIMARY_UNKNOWN,
+                    vantage.node(),
+                    LegacyText.NO_KNOWN_PRIMARY + ": the last that " + vantage.node() + " has heard is that " + holder
+                            + " holds the lease of epoch " + lease.epoch()));
         }
         if (!view.isReachable(holder)) {
             return when(
-                    Harm.NO_PRIMARY,
+                    ProblemCode.LEASE_HOLDER_UNREACHABLE,
                     true,
-                    "no known primary: " + holder + " holds the lease of epoch " + lease.epoch()
-                            + " and does not report",
-                    "wait: its lease ends by itself when it does not renew; then another node is chosen");
+                    LegacyText.NO_KNOWN_PRIMARY + ": " + holder + " holds the lease of epoch " + lease.epoch()
+                            + " and does not report");
         }
-        return when(
-                Harm.NO_PRIMARY,
-                true,
-                "no primary yet: " + holder + " holds the lease of epoch " + lease.epoch() + " and is not primary"
-                        + because(view, holder),
-                remedy(view, holder, "wait for its promotion; if that does not come, read the log of its agent"));
+        return Stream.of(withCause(
+                view,
+                holder,
+                ProblemCode.PROMOTION_PENDING,
+                LegacyText.NO_PRIMARY + " yet: " + holder + " holds the lease of epoch " + lease.epoch()
+                        + " and is not primary"));
     }
 
     private static Optional<String> cause(ClusterView view, NodeId node) {
-        return view.fresh(node).flatMap(status -> status.remarks().cause());
+        return view.fresh(node).flatMap(status -> status.remarks().cause()).map(Remark::text);
     }
 
     private static String because(ClusterView view, NodeId node) {
         return cause(view, node).map(why -> ": " + why).orElse("");
     }
 
-    private static String remedy(ClusterView view, NodeId node, String withoutCause) {
-        return cause(view, node).map(why -> Remedies.of(node, why)).orElse(withoutCause);
+    /** Appends the cause that the node reports, if any. The advice for that cause replaces the hint of the code. */
+    private static Finding withCause(ClusterView view, NodeId node, ProblemCode code, String what) {
+        Finding finding = Finding.ofCluster(code, node, what + because(view, node));
+        return cause(view, node)
+                .map(why -> finding.withHint(Remedies.of(node, why)))
+                .orElse(finding);
     }
 
     private static Stream<Finding> vacant(ClusterView view) {
         ClusterState state = view.state();
-        String what = "no primary: nobody holds the lease" + vacancy(state);
+        String what = LegacyText.NO_PRIMARY + ": nobody holds the lease" + vacancy(state);
         Optional<Obstacle> obstacle =
                 state.systemIdentifier().isEmpty() || state.pause().holdsDecisions()
                         ? Optional.empty()
                         : Candidacy.of(view).choice().obstacle();
-        return when(
-                Harm.NO_PRIMARY,
-                true,
-                what + obstacle.map(each -> "; " + each.reason()).orElse(""),
-                obstacle.map(Obstacle::way).filter(way -> !way.isEmpty()).orElseGet(() -> remedyForVacancy(state)));
+        Finding finding = Finding.ofCluster(
+                ProblemCode.NO_LEASE_HOLDER,
+                what + obstacle.map(each -> "; " + each.reason()).orElse(""));
+        if (state.pause().holdsDecisions()) {
+            return Stream.of(finding.withHint(
+                    Hint.of("clusterctl resume: nothing is granted while the cluster is paused", "clusterctl resume")));
+        }
+        return Stream.of(obstacle.map(Obstacle::way)
+                .filter(way -> !way.equals(Hint.NONE))
+                .map(finding::withHint)
+                .orElse(finding));
     }
 
     private static String vacancy(ClusterState state) {
@@ -156,18 +165,8 @@ final class ClusterProblems {
 
     private static String vacancy(Vacancy vacancy) {
         return " since " + vacancy.lastHolder() + (vacancy.released() ? " released" : " let expire") + " epoch "
-                + vacancy.epoch() + (isFailure(vacancy.reason()) ? " (" + vacancy.reason() + ")" : "");
-    }
-
-    /** Not one of the sentences of the rules, which say what follows from it. */
-    private static boolean isFailure(String reason) {
-        return reason.contains(" failed: ");
-    }
-
-    private static String remedyForVacancy(ClusterState state) {
-        return state.pause().holdsDecisions()
-                ? "clusterctl resume: nothing is granted while the cluster is paused"
-                : "wait for the choice; if it does not come, the nodes below say why they cannot be chosen";
+                + vacancy.epoch()
+                + (LegacyText.isOperationFailure(vacancy.reason()) ? " (" + vacancy.reason() + ")" : "");
     }
 
     private static Stream<Finding> paused(ClusterView view, AnswerSource vantage) {
@@ -176,19 +175,17 @@ final class ClusterProblems {
             case RUNNING -> Stream.empty();
             case PAUSED ->
                 when(
-                        Harm.NO_SUCCESSOR,
+                        ProblemCode.PAUSED,
                         true,
-                        "paused" + (by.isEmpty() ? "" : " by " + by) + ": no automatic action, no failover",
-                        "clusterctl resume");
+                        "paused" + (by.isEmpty() ? "" : " by " + by) + ": no automatic action, no failover");
             case RESUMING ->
                 when(
-                        Harm.NO_SUCCESSOR,
+                        ProblemCode.RESUMING,
                         true,
                         "resuming: "
                                 + view.holder()
                                         .map(holder -> holder + " has not armed its guard again yet")
-                                        .orElse("not finished yet"),
-                        "wait; if it stays so, start the agent of the holder");
+                                        .orElse("not finished yet"));
         };
     }
 
@@ -197,16 +194,12 @@ final class ClusterProblems {
                 vantage.switchoverPendingFor().filter(duration -> duration.compareTo(LONG_PENDING) > 0);
         return view.state().switchover().stream()
                 .filter(switchover -> pending.isPresent() && !SwitchoverActivity.isInLongCheckpoint(view))
-                .map(switchover -> Finding.ofCluster(
-                        Harm.WRITES_WAIT,
+                .map(switchover -> withCause(
+                        view,
+                        switchover.to(),
+                        ProblemCode.SWITCHOVER_PENDING,
                         Wording.word(switchover.kind()) + " " + switchover.id() + " to " + switchover.to()
-                                + " has been pending for " + Wording.seconds(pending.orElseThrow())
-                                + because(view, switchover.to()),
-                        remedy(
-                                view,
-                                switchover.to(),
-                                "wait: the coordinator gives it up by itself; the log of " + switchover.to()
-                                        + " says what it waits for")));
+                                + " has been pending for " + Wording.seconds(pending.orElseThrow())));
     }
 
     private static Stream<Finding> nobodyCouldTakeOver(ClusterView view, AnswerSource vantage) {
@@ -215,10 +208,9 @@ final class ClusterProblems {
             return Stream.empty();
         }
         return when(
-                Harm.NO_SUCCESSOR,
+                ProblemCode.NO_FAILOVER_CANDIDATE,
                 Candidacy.of(view).choice().chosen().isEmpty(),
-                "no standby could take over if " + primary.get() + " failed now",
-                "bring a standby back, or add one; the problems of the nodes say what they lack");
+                "no standby could take over if " + primary.get() + " failed now");
     }
 
     private static Stream<Finding> severalSystems(ClusterView view, AnswerSource vantage) {
@@ -230,34 +222,31 @@ final class ClusterProblems {
                 .map(Long::toUnsignedString)
                 .collect(Collectors.toSet());
         return when(
-                Harm.NO_PRIMARY,
+                ProblemCode.SYSTEM_IDENTIFIERS_DIFFER,
                 systems.size() > 1,
-                "the nodes bring data of different database systems: " + Wording.list(systems),
-                "keep the data directory that is to live on and move the others aside");
+                "the nodes bring data of different database systems: " + Wording.list(systems));
     }
 
     private static Stream<Finding> evenVoters(ClusterView view, AnswerSource vantage) {
         int voters = view.state().members().size();
         return when(
-                Harm.ADVICE,
+                ProblemCode.EVEN_VOTER_COUNT,
                 voters > 0 && voters % 2 == 0,
-                voters + " voters: an even number bears no more failures than " + (voters - 1),
-                "add a witness, or remove a node");
+                voters + " voters: an even number bears no more failures than " + (voters - 1));
     }
 
     /** Some know a later format of the log than others. */
     private static Stream<Finding> oldAgents(ClusterView view, AnswerSource vantage) {
         List<NodeId> old = FormatPlan.waitsFor(view.state(), view.statuses());
         return when(
-                Harm.ADVICE,
+                ProblemCode.AGENT_OUTDATED,
                 !old.isEmpty(),
                 "the cluster goes on with format " + view.state().formatVersion() + " of its log: the agent of "
                         + Wording.list(old) + " is not known to understand format "
-                        + (view.state().formatVersion() + 1),
-                "upgrade it; until then there is a way back to the old release");
+                        + (view.state().formatVersion() + 1));
     }
 
-    private static Stream<Finding> when(Harm harm, boolean isSo, String what, String remedy) {
-        return isSo ? Stream.of(Finding.ofCluster(harm, what, remedy)) : Stream.empty();
+    private static Stream<Finding> when(ProblemCode code, boolean isSo, String what) {
+        return isSo ? Stream.of(Finding.ofCluster(code, what)) : Stream.empty();
     }
 }

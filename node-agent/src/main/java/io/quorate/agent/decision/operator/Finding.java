@@ -1,19 +1,46 @@
 package io.quorate.agent.decision.operator;
 
+import io.quorate.common.Harm;
+import io.quorate.common.Hint;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
 /** A problem that an operator should know of, and what to do about it. Without a node it concerns the cluster. */
-public record Finding(Harm harm, Optional<NodeId> node, String what, String remedy) {
-    static Finding ofCluster(Harm harm, String what, String remedy) {
-        return new Finding(harm, Optional.empty(), what, remedy);
+public record Finding(Harm harm, Optional<NodeId> node, String code, String what, Hint hint) {
+    static Finding ofCluster(ProblemCode code, String what) {
+        return new Finding(code.harm(), Optional.empty(), code.id(), what, code.hint(""));
     }
 
-    static Finding of(NodeId node, String what, String remedy) {
-        return new Finding(Harm.NODE, Optional.of(node), what, remedy);
+    /** Creates a problem of the cluster whose hint refers to the given node. */
+    static Finding ofCluster(ProblemCode code, NodeId subject, String what) {
+        return ofCluster(code, what).withHint(code.hint(subject.name()));
+    }
+
+    static Finding of(NodeId node, ProblemCode code, String what) {
+        return of(node, code.remark(what));
+    }
+
+    static Finding of(NodeId node, Remark remark) {
+        ProblemCode code = remark.code();
+        return new Finding(code.harm(), Optional.of(node), remark.id(), remark.text(), code.hint(node.name()));
+    }
+
+    public String remedy() {
+        return hint.text();
     }
 
     Finding withHarm(Harm other) {
-        return new Finding(other, node, what, remedy);
+        return new Finding(other, node, code, what, hint);
+    }
+
+    Finding withHint(Hint other) {
+        return new Finding(harm, node, code, what, other);
+    }
+
+    /** Replaces the text of the hint with more specific advice, and keeps its commands. */
+    Finding withAdvice(String text) {
+        return withHint(hint.withText(text));
     }
 }

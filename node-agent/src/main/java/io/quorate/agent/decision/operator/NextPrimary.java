@@ -8,6 +8,7 @@ import io.quorate.agent.decision.FirstPrimary;
 import io.quorate.agent.decision.Obstacle;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.common.Remark;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.Member;
@@ -72,7 +73,9 @@ public record NextPrimary(boolean isIt, List<String> reasons) {
         view.fresh(node)
                 .filter(status -> !own.isEmpty())
                 .flatMap(status -> status.remarks().cause())
-                .ifPresent(why -> obstacles.add(why + "; " + Remedies.of(node, why)));
+                .map(Remark::text)
+                .ifPresent(
+                        why -> obstacles.add(why + "; " + Remedies.of(node, why).text()));
         return no(
                 obstacles.isEmpty()
                         ? List.of(new Preference(view, candidacy).of(chosen.orElseThrow(), member))

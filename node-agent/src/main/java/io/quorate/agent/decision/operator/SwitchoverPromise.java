@@ -4,6 +4,7 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ public record SwitchoverPromise(Set<NodeId> standbys) {
 
     private static String why(ClusterView now, NodeId node) {
         return now.fresh(node)
-                .map(status -> status.remarks().cause().orElseGet(() -> doing(status)))
+                .map(status -> status.remarks().cause().map(Remark::text).orElseGet(() -> doing(status)))
                 .orElse("it does not report");
     }
 

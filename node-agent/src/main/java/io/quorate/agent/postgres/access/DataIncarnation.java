@@ -5,6 +5,7 @@ import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.process.DurableFiles;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -68,6 +69,7 @@ public final class DataIncarnation {
         } catch (IOException e) {
             problems.report(
                     TOPIC,
+                    ProblemCode.INCARNATION_UNKNOWN,
                     List.of("which life of the data directory this is cannot be told, so that it counts for nothing: "
                             + e + " (" + files.incarnation() + ")"));
             return Optional.empty();

@@ -3,6 +3,8 @@ package io.quorate.agent.postgres.access;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.process.Progress;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,32 +18,42 @@ import java.util.stream.Stream;
 public final class Problems {
     private static final Duration FOR_A_WHILE = Duration.ofMinutes(10);
 
-    private final Map<String, List<String>> byTopic = new TreeMap<>();
-    private final Map<String, Deadline> past = new LinkedHashMap<>();
-    private final Map<String, Deadline> pastNotes = new LinkedHashMap<>();
-    private final Map<String, List<String>> notes = new TreeMap<>();
-    private Optional<String> complaint = Optional.empty();
+    private final Map<String, List<Remark>> byTopic = new TreeMap<>();
+    private final Map<Remark, Deadline> past = new LinkedHashMap<>();
+    private final Map<Remark, Deadline> pastNotes = new LinkedHashMap<>();
+    private final Map<String, List<Remark>> notes = new TreeMap<>();
+    private Optional<Remark> complaint = Optional.empty();
     private boolean restartWaits;
     private BackupReport backups = BackupReport.NONE;
 
     /** Replaces what was said about the topic; an empty list takes it back. */
-    public synchronized void report(String topic, List<String> problems) {
+    public synchronized void report(String topic, List<Remark> problems) {
         byTopic.put(topic, List.copyOf(problems));
+    }
+
+    /** Replaces the problems of the topic with problems that all have the same code. */
+    public void report(String topic, ProblemCode code, List<String> texts) {
+        report(topic, texts.stream().map(code::remark).toList());
     }
 
     /** Returns what was last reported about the topic. */
     public synchronized List<String> reported(String topic) {
-        return byTopic.getOrDefault(topic, List.of());
+        return byTopic.getOrDefault(topic, List.of()).stream().map(Remark::text).toList();
     }
 
     /** It is over, and whoever did it may look here for what has become of it: told for ten minutes. */
-    public synchronized void tellForAWhile(String what) {
+    public synchronized void tellForAWhile(Remark what) {
         past.put(what, Deadline.in(FOR_A_WHILE));
     }
 
     /** The same of what harms nobody. */
-    public synchronized void note(String topic, List<String> texts) {
-        notes.put(topic, List.copyOf(texts));
+    public synchronized void note(String topic, List<Remark> remarks) {
+        notes.put(topic, List.copyOf(remarks));
+    }
+
+    /** Replaces the notes of the topic with notes that all have the same code. */
+    public void note(String topic, ProblemCode code, List<String> texts) {
+        note(topic, texts.stream().map(code::remark).toList());
     }
 
     /** Starts to show the progress of a long operation as a note in {@code clusterctl status}. Closing the result removes the note. */
@@ -63,7 +75,10 @@ public final class Problems {
         public synchronized void show(String detail) {
             long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
             if (seconds > 0 && !isClosed) {
-                note(topic(), List.of(operation + Remarks.IN_PROGRESS + seconds + " s: " + detail));
+                note(
+                        topic(),
+                        ProblemCode.OPERATION_IN_PROGRESS,
+                        List.of(operation + " in progress for " + seconds + " s: " + detail));
             }
         }
 
@@ -89,12 +104,12 @@ public final class Problems {
     }
 
     /** As {@link #tellForAWhile}, of what harms nobody. */
-    public synchronized void noteForAWhile(String what) {
+    public synchronized void noteForAWhile(Remark what) {
         pastNotes.put(what, Deadline.in(FOR_A_WHILE));
     }
 
     /** Why the server does not stream, in its own words; empty when it does, or says nothing. */
-    public synchronized void complain(Optional<String> words) {
+    public synchronized void complain(Optional<Remark> words) {
         complaint = words;
     }
 
@@ -107,24 +122,24 @@ public final class Problems {
     }
 
     public synchronized List<String> all() {
-        return Stream.concat(problems(), notes()).toList();
+        return Stream.concat(problems(), notes()).map(Remark::text).toList();
     }
 
     public synchronized Remarks remarks() {
         return new Remarks(complaint, problems().toList(), notes().toList(), restartWaits, backups);
     }
 
-    private Stream<String> problems() {
+    private Stream<Remark> problems() {
         past.values().removeIf(Deadline::hasPassed);
         return Stream.concat(texts(byTopic), past.keySet().stream());
     }
 
-    private Stream<String> notes() {
+    private Stream<Remark> notes() {
         pastNotes.values().removeIf(Deadline::hasPassed);
         return Stream.concat(texts(notes), pastNotes.keySet().stream());
     }
 
-    private static Stream<String> texts(Map<String, List<String>> topics) {
+    private static Stream<Remark> texts(Map<String, List<Remark>> topics) {
         return topics.values().stream().flatMap(List::stream);
     }
 }

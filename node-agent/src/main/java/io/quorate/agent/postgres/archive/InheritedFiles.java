@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProgramRun;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -102,7 +103,11 @@ final class InheritedFiles {
         Set<String> left = new HashSet<>(pending());
         List.of(refusedAt.keySet(), refusedAgain, retries.keySet(), problems.keySet())
                 .forEach(names -> names.retainAll(left));
-        on.problems().report(TOPIC, problems.values().stream().limit(1).toList());
+        on.problems()
+                .report(
+                        TOPIC,
+                        ProblemCode.INHERITED_WAL_NOT_ARCHIVED,
+                        problems.values().stream().limit(1).toList());
         List<String> result = List.copyOf(events);
         events.clear();
         return result;

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.ProgramRun;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -93,6 +94,7 @@ public final class LateArchiving {
         on.problems()
                 .report(
                         TOPIC,
+                        ProblemCode.OWN_WAL_NOT_ARCHIVED,
                         obstacles.entrySet().stream()
                                 .limit(1)
                                 .map(first -> problem(left, first.getKey(), first.getValue()))

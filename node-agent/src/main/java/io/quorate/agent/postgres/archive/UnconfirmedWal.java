@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +51,7 @@ final class UnconfirmedWal {
         int count = count();
         String note = directory + " holds copies of WAL segments that archive_command refused (segments: " + count
                 + "). Check that the archive has them, then remove the directory";
-        on.problems().note(TOPIC, count == 0 ? List.of() : List.of(note));
+        on.problems().note(TOPIC, ProblemCode.UNCONFIRMED_WAL_RETAINED, count == 0 ? List.of() : List.of(note));
     }
 
     private int count() throws IOException {

@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.process.RawText;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -56,7 +57,7 @@ public final class ForeignSettings {
         }
         List<String> problems = new ArrayList<>(found.withoutEffect());
         problems.addAll(byCommand(session));
-        on.problems().report(TOPIC, problems);
+        on.problems().report(TOPIC, ProblemCode.SETTING_IGNORED, problems);
         return done;
     }
 
@@ -133,7 +134,7 @@ public final class ForeignSettings {
     String tellTakenBack(ForeignSetting setting) {
         String what = "took back " + setting + ": " + setting.refusal().orElse("it is Quorate's");
         LOG.atWarn().addKeyValue("node", on.settings().node()).log(what);
-        on.problems().tellForAWhile(what);
+        on.problems().tellForAWhile(ProblemCode.SETTING_REVERTED.remark(what));
         return what;
     }
 }

@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.access.ConfigText;
 import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.postgres.entry.ServerSessions;
 import io.quorate.agent.process.RawText;
+import io.quorate.common.LegacyText;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -42,7 +43,7 @@ public final class HbaText {
 
     private static final String MAP = IdentLine.OWN_MAP;
 
-    private static final String BEFORE_USER_LINES = "# The user's lines.\n";
+    private static final String BEFORE_USER_LINES = LegacyText.HBA_USER_RULES_MARKER;
 
     /** Whoever has not been let in before this is refused, whatever follows. The blank line ends one that was to go on. */
     private static final String DEAD_END = """

@@ -13,6 +13,7 @@ import io.quorate.agent.process.DurableFiles;
 import io.quorate.agent.process.LockFile;
 import io.quorate.agent.process.ProcessStatus;
 import io.quorate.agent.process.RawText;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
@@ -42,7 +43,7 @@ public final class LiveSettings {
      * A line in the file of the list: the server waits for those whom the list names, since its start or a checkpoint after it began to.
      * It stands in a start's file and is lost with an empty list.
      */
-    private static final String WAITING_IS_ON = "# Waiting is on.\n";
+    private static final String WAITING_IS_ON = LegacyText.SYNCHRONOUS_COMMIT_MARKER;
 
     private final ServerConfig settings;
     private final ServerFiles files;

@@ -5,6 +5,7 @@ import static io.quorate.agent.postgres.access.ConfigText.setting;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.access.ConfigText;
 import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.common.LegacyText;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -17,7 +18,7 @@ final class ManagedConfig {
     private static final int FIRST_WITH_SLOT_SYNCHRONISATION = 17;
     static final String DEFAULT_SLOTS = "10";
     static final String DEFAULT_SENDERS = "10";
-    static final String FIRST_WORDS = "# Written by Quorate at every start";
+    static final String FIRST_WORDS = LegacyText.MANAGED_CONFIG_HEADER;
 
     private final ServerConfig settings;
     private final ServerFiles files;

@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.SettingsCopy;
 import io.quorate.agent.process.RawText;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
@@ -59,8 +60,16 @@ public final class ManagedFiles {
         on.live().reset();
         writePassFile();
         cleanAutoConfig(on.files().data());
-        on.problems().report("user configuration", on.userFiles().prepareConfig());
-        on.problems().report(ForeignSettings.TOPIC, on.userFiles().overridden());
+        on.problems()
+                .report(
+                        "user configuration",
+                        ProblemCode.CONFIGURATION_SUSPECT,
+                        on.userFiles().prepareConfig());
+        on.problems()
+                .report(
+                        ForeignSettings.TOPIC,
+                        ProblemCode.SETTING_IGNORED,
+                        on.userFiles().overridden());
     }
 
     /**

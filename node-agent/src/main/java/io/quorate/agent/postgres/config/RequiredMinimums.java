@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.access.ControlData;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -75,6 +76,7 @@ public final class RequiredMinimums {
         on.problems()
                 .report(
                         "minimums",
+                        ProblemCode.SETTINGS_RAISED,
                         List.of("raised for this start, because the primary had as much: " + raised
                                 + "; with 'clusterctl settings' and 'clusterctl restart' all nodes have the same"));
         return true;

@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -46,7 +47,8 @@ public final class ServedTls {
             // Standbys come as soon as it is primary, and need not find out.
             on.takenTls().told(Optional.of(false));
         }
-        on.problems().report(TOPIC, passedOver().sentences());
+        on.problems()
+                .report(TOPIC, ProblemCode.TLS_SETTINGS_INVALID, passedOver().sentences());
     }
 
     /**
@@ -105,7 +107,11 @@ public final class ServedTls {
                 return false;
             }
             verdict.faults().sentences().forEach(this::warn);
-            on.problems().report(TOPIC, verdict.faults().sentences());
+            on.problems()
+                    .report(
+                            TOPIC,
+                            ProblemCode.TLS_SETTINGS_INVALID,
+                            verdict.faults().sentences());
             return true;
         } catch (IOException | OperationFailed notKnown) {
             LOG.atDebug().setCause(notKnown).log("whether TLS keeps PostgreSQL down cannot be told");
@@ -137,7 +143,7 @@ public final class ServedTls {
                                 + " of now: " + reason);
             }
         });
-        on.problems().report(TOPIC, problems);
+        on.problems().report(TOPIC, ProblemCode.TLS_SETTINGS_INVALID, problems);
         return hasChanged;
     }
 
@@ -161,7 +167,7 @@ public final class ServedTls {
             String told = "took back " + (setting.name().equals(TlsPart.SECRET) ? setting.name() : setting)
                     + ", with which PostgreSQL does not start, or lets nobody in: set it again when that is put right";
             warn(told);
-            on.problems().tellForAWhile(told);
+            on.problems().tellForAWhile(ProblemCode.SETTING_REVERTED.remark(told));
         }
         String text = verdict.faults().text(configured(), verdict.certificate());
         return on.writer().writeChanged(on.files().tlsPassedOver(), text.isEmpty() ? "" : text + lastLine())

@@ -55,10 +55,26 @@ public final class SettingsRules {
      * @param standbys how many other nodes stream from a primary
      */
     public static List<String> refusals(PostgresSettings settings, int standbys) {
-        List<String> refusals = new ArrayList<>();
+        return check(settings, standbys).stream().map(Refusal::text).toList();
+    }
+
+    /**
+     * Explains why settings cannot be used.
+     *
+     * @param parameter the parameter that has to change; empty if the refusal is about a rule or a slot
+     */
+    public record Refusal(Optional<String> parameter, String text) {
+        static Refusal of(String parameter, String text) {
+            return new Refusal(Optional.of(parameter), text);
+        }
+    }
+
+    /** Returns the same refusals as {@link #refusals}, each with the parameter that causes it. */
+    public static List<Refusal> check(PostgresSettings settings, int standbys) {
+        List<Refusal> refusals = new ArrayList<>();
         checkParameters(settings.parameters(), standbys, refusals);
         if (settings.parameters().containsKey(DELAY)) {
-            refusals.add(DELAY + " cannot be set: a standby that waits could not take over");
+            refusals.add(Refusal.of(DELAY, DELAY + " cannot be set: a standby that waits could not take over"));
         }
         settings.hbaLines().forEach(line -> checkLine(line, refusals));
         checkSlots(settings, standbys, refusals);
@@ -73,28 +89,30 @@ public final class SettingsRules {
 
     /** Why no node may have this, whoever has set it there; empty when it may. */
     public static Optional<String> refusal(String name, String value) {
-        List<String> refusals = new ArrayList<>();
+        List<Refusal> refusals = new ArrayList<>();
         Map<String, String> parameter = Map.of(name.toLowerCase(Locale.ROOT), value);
         checkParameters(parameter, 1, refusals);
         requireAtLeast(parameter, SLOTS, 1, "the standbys", refusals);
-        return refusals.stream().findFirst();
+        return refusals.stream().map(Refusal::text).findFirst();
     }
 
-    private static void checkParameters(Map<String, String> parameters, int standbys, List<String> refusals) {
+    private static void checkParameters(Map<String, String> parameters, int standbys, List<Refusal> refusals) {
         parameters.forEach((name, value) -> {
-            OwnedSettings.reason(name).ifPresent(reason -> refusals.add(name + " cannot be set: " + reason));
+            OwnedSettings.reason(name)
+                    .ifPresent(reason -> refusals.add(Refusal.of(name, name + " cannot be set: " + reason)));
             if (name.startsWith("include")) {
-                refusals.add(name + " cannot be set: it is no parameter");
+                refusals.add(Refusal.of(name, name + " cannot be set: it is no parameter"));
             }
         });
         if (parameters.getOrDefault("wal_level", "").toLowerCase(Locale.ROOT).startsWith("min")) {
-            refusals.add("wal_level cannot be minimal: no standby could follow");
+            refusals.add(Refusal.of("wal_level", "wal_level cannot be minimal: no standby could follow"));
         }
         if (!WAITING.contains(
                 parameters.getOrDefault("synchronous_commit", "on").toLowerCase(Locale.ROOT))) {
-            refusals.add(
+            refusals.add(Refusal.of(
+                    "synchronous_commit",
                     "synchronous_commit cannot be below on for everybody: a failover would lose acknowledged writes;"
-                            + " set it for a role or a session that can bear that");
+                            + " set it for a role or a session that can bear that"));
         }
         requireAtLeast(parameters, "max_wal_senders", standbys + SPARE_SENDERS, "the standbys", refusals);
         requireAtLeast(parameters, "superuser_reserved_connections", AGENT_SESSIONS, "the agents", refusals);
@@ -113,36 +131,43 @@ public final class SettingsRules {
 
     /** What is no number is left to PostgreSQL. */
     private static void requireAtLeast(
-            Map<String, String> parameters, String name, int least, String who, List<String> refusals) {
+            Map<String, String> parameters, String name, int least, String who, List<Refusal> refusals) {
         String value = parameters.getOrDefault(name, "");
         if (value.matches("[0-9]{1,9}") && Integer.parseInt(value) < least) {
-            refusals.add(name + " cannot be " + value + ": " + who + " need " + least + " or more");
+            refusals.add(Refusal.of(name, name + " cannot be " + value + ": " + who + " need " + least + " or more"));
         }
     }
 
-    private static void checkLine(String line, List<String> refusals) {
+    private static void checkLine(String line, List<Refusal> refusals) {
         List<String> words = List.of(line.strip().split("\\s+"));
         String type = words.get(0);
         if (type.equals("local")) {
-            refusals.add("'" + line + "': the only local socket is the agent's, clients connect by TCP");
+            refusals.add(new Refusal(
+                    Optional.empty(), "'" + line + "': the only local socket is the agent's, clients connect by TCP"));
         } else if (!HBA_TYPES.contains(type)) {
-            refusals.add("'" + line + "': expected a line that begins with host, hostssl or hostnossl");
+            refusals.add(new Refusal(
+                    Optional.empty(), "'" + line + "': expected a line that begins with host, hostssl or hostnossl"));
         } else if (line.endsWith("\\")) {
-            refusals.add("'" + line + "': a line must not go on in the next one");
+            refusals.add(new Refusal(Optional.empty(), "'" + line + "': a line must not go on in the next one"));
         } else if (line.contains(UpstreamConfig.REPLICATION_ROLE)) {
-            refusals.add("'" + line + "': " + UpstreamConfig.REPLICATION_ROLE + " is the nodes' own role");
+            refusals.add(new Refusal(
+                    Optional.empty(),
+                    "'" + line + "': " + UpstreamConfig.REPLICATION_ROLE + " is the nodes' own role"));
         } else if (line.contains(ServerSessions.AGENT_ROLE)) {
-            refusals.add("'" + line + "': " + ServerSessions.AGENT_ROLE + " is the agents' own role");
+            refusals.add(new Refusal(
+                    Optional.empty(), "'" + line + "': " + ServerSessions.AGENT_ROLE + " is the agents' own role"));
         } else if (tokens(line).containsAll(Set.of("trust", "replication"))) {
-            refusals.add("'" + line + "': without a password anybody could pass for a standby");
+            refusals.add(new Refusal(
+                    Optional.empty(), "'" + line + "': without a password anybody could pass for a standby"));
         }
     }
 
-    private static void checkSlots(PostgresSettings settings, int standbys, List<String> refusals) {
+    private static void checkSlots(PostgresSettings settings, int standbys, List<Refusal> refusals) {
         settings.slots().stream()
                 .map(PermanentSlot::name)
                 .filter(UpstreamConfig::isOurSlot)
-                .forEach(name -> refusals.add("slot " + name + " cannot be set: such names are the nodes' own"));
+                .forEach(name -> refusals.add(new Refusal(
+                        Optional.empty(), "slot " + name + " cannot be set: such names are the nodes' own")));
         Map<String, String> parameters = settings.parameters();
         requireAtLeast(
                 Map.of(SLOTS, parameters.getOrDefault(SLOTS, ManagedConfig.DEFAULT_SLOTS)),
@@ -154,20 +179,25 @@ public final class SettingsRules {
                 refusals);
         if (settings.hasLogicalSlots()
                 && !parameters.getOrDefault("wal_level", LOGICAL).equalsIgnoreCase(LOGICAL)) {
-            refusals.add("wal_level has to be logical, for the logical slots");
+            refusals.add(Refusal.of("wal_level", "wal_level has to be logical, for the logical slots"));
         }
         if (settings.hasLogicalSlots() && parameters.containsKey(FEEDBACK)) {
-            refusals.add(FEEDBACK + " cannot be set beside logical slots: they need it, and have it on");
+            refusals.add(Refusal.of(
+                    FEEDBACK, FEEDBACK + " cannot be set beside logical slots: they need it, and have it on"));
         }
     }
 
-    private static void checkIdentLine(String line, List<String> refusals) {
+    private static void checkIdentLine(String line, List<Refusal> refusals) {
         Optional<IdentLine> parsed = IdentLine.parse(line);
         if (parsed.isEmpty()) {
-            refusals.add("'" + line
-                    + "': expected MAP SYSTEM-USER DATABASE-USER, each in quotes if it has a comma or a blank");
+            refusals.add(
+                    new Refusal(
+                            Optional.empty(),
+                            "'" + line
+                                    + "': expected MAP SYSTEM-USER DATABASE-USER, each in quotes if it has a comma or a blank"));
         } else if (parsed.get().map().equals(IdentLine.OWN_MAP)) {
-            refusals.add("'" + line + "': the map " + IdentLine.OWN_MAP + " is the agents' own");
+            refusals.add(new Refusal(
+                    Optional.empty(), "'" + line + "': the map " + IdentLine.OWN_MAP + " is the agents' own"));
         }
     }
 

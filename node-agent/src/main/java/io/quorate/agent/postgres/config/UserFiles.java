@@ -189,7 +189,8 @@ public final class UserFiles {
     /** Settings of the user's files that Quorate's override, for people to know. */
     List<String> overridden() throws IOException {
         List<String> problems = new ArrayList<>(overridden(settings.userConfig()));
-        if (problems.stream().anyMatch(problem -> problem.contains("'unix_socket_directories'"))) {
+        if (ConfigTree.linesOf(settings.userConfig()).stream()
+                .anyMatch(line -> line.content().name().equals("unix_socket_directories"))) {
             problems.add("the server's socket is in " + files.socketDirectory() + ", for its own user");
         }
         return problems;

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.entry;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.Problems;
 import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.common.ProblemCode;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -76,6 +77,6 @@ final class Entrance {
     private synchronized void entered(EntryWay way, Optional<String> problem) {
         detour = Optional.of(way).filter(taken -> !taken.equals(ways.get(0)));
         endOfDetour = Deadline.in(DETOUR);
-        problems.report(TOPIC, problem.stream().toList());
+        problems.report(TOPIC, ProblemCode.AGENT_LOGIN_REFUSED, problem.stream().toList());
     }
 }

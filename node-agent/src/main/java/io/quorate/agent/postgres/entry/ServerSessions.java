@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.access.SessionOptions;
 import io.quorate.agent.postgres.access.StandbyName;
 import io.quorate.agent.postgres.access.StandbyPosition;
 import io.quorate.agent.postgres.access.UpstreamConfig;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.sql.Connection;
@@ -166,7 +167,10 @@ public final class ServerSessions {
             problems.report(REPLICATION_TOPIC, List.of());
             return fresh;
         } catch (RefusedByServer refusal) {
-            problems.report(REPLICATION_TOPIC, List.of(EntryProblem.isShutOutOfReplication(refusal)));
+            problems.report(
+                    REPLICATION_TOPIC,
+                    ProblemCode.REPLICATION_LOGIN_REFUSED,
+                    List.of(EntryProblem.isShutOutOfReplication(refusal)));
             throw refusal;
         }
     }

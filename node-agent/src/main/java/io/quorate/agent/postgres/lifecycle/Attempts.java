@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.access.CommitsBlocked;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.NotBegun;
 import io.quorate.agent.postgres.access.OperationFailed;
@@ -22,6 +23,8 @@ public final class Attempts {
             return ActionResult.failedForData(operation + ": " + e.getMessage());
         } catch (SourceLost e) {
             return ActionResult.failedForSource(operation + ": " + e.getMessage());
+        } catch (CommitsBlocked e) {
+            return new ActionResult.Failed<>(operation + ": " + e.getMessage(), ActionResult.Extent.COMMITS_BLOCKED);
         } catch (NotBegun e) {
             return ActionResult.failedBeforeBegin(operation + ": " + e.getMessage());
         } catch (OperationFailed e) {

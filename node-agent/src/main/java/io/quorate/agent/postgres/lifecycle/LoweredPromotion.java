@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.SyncSet;
@@ -52,7 +53,11 @@ final class LoweredPromotion {
             SessionLook look = PromotableStandby.promotable(session);
             List<String> slots = LogicalSlotsPresent.in(session);
             if (!slots.isEmpty()) {
-                on.problems().report("minimums", List.of(LogicalSlotsPresent.remedy(slots)));
+                on.problems()
+                        .report(
+                                "minimums",
+                                ProblemCode.SLOTS_EXCEED_SETTINGS,
+                                List.of(LogicalSlotsPresent.remedy(slots)));
                 return false;
             }
             Lsn redo = on.programs().controlData(on.files().data(), deadline).redo();

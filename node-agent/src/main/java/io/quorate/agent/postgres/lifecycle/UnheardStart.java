@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.common.ProblemCode;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,7 @@ final class UnheardStart {
         on.problems()
                 .report(
                         TOPIC,
+                        ProblemCode.SERVER_LOG_REDIRECTED,
                         isRepeated
                                 ? List.of("PostgreSQL logs to " + on.files().log()
                                         + ", in English, until it is restarted:"

@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
@@ -97,7 +98,8 @@ public final class AdoptedServer {
 
     /** What the status of this node says for a while. */
     public void tell(List<String> left) {
-        left.forEach(text -> on.problems().noteForAWhile("not for all nodes: " + text));
+        left.forEach(text ->
+                on.problems().noteForAWhile(ProblemCode.SETTING_NOT_ADOPTED.remark("not for all nodes: " + text)));
     }
 
     /** Some of its slots are not recorded yet. */

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -199,12 +200,12 @@ public record AdoptedSettings(
 
         /** One after another, because a rule may be about several. What would only be too little is enough instead. */
         void leaveRefused() {
-            Optional<String> refusal = refusal();
+            Optional<SettingsRules.Refusal> refusal = refusal();
             while (refusal.isPresent()) {
-                String[] parts = refusal.get().split(" ", 2);
-                String name = parts[0];
+                String name = refusal.get().parameter().orElseThrow();
                 boolean isFirst = !left.containsKey(name);
-                leave(name, parts[1]);
+                // The entry starts with the name already.
+                leave(name, refusal.get().text().replaceFirst("^" + Pattern.quote(name + " "), ""));
                 SettingsRules.instead(name).filter(unused -> isFirst).ifPresent(enough -> {
                     parameters.put(name, enough);
                     places.put(name, "instead of a value that no node may have");
@@ -213,9 +214,10 @@ public record AdoptedSettings(
             }
         }
 
-        private Optional<String> refusal() {
-            return SettingsRules.refusals(with(List.of(), List.of()), MOST_STANDBYS).stream()
-                    .filter(refusal -> parameters.containsKey(refusal.split(" ", 2)[0]))
+        private Optional<SettingsRules.Refusal> refusal() {
+            return SettingsRules.check(with(List.of(), List.of()), MOST_STANDBYS).stream()
+                    .filter(refusal ->
+                            refusal.parameter().filter(parameters::containsKey).isPresent())
                     .findFirst();
         }
 

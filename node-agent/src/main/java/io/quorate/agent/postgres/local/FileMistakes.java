@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingMistakes;
 import io.quorate.agent.process.RawText;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ final class FileMistakes {
                         mistake + ": PostgreSQL goes on without it, and would not start again; correct that line")
                 .toList());
         mistakes.addAll(ofClientLines(session));
-        on.problems().report(TOPIC, mistakes);
+        on.problems().report(TOPIC, ProblemCode.CONFIGURATION_INVALID, mistakes);
     }
 
     private List<String> ofClientLines(ServerSession session) throws IOException, SQLException {

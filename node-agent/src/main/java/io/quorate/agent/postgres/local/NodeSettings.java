@@ -19,6 +19,7 @@ import io.quorate.agent.postgres.lifecycle.LogicalSlotsPresent;
 import io.quorate.agent.postgres.lifecycle.StarvedReplay;
 import io.quorate.agent.postgres.slots.PermanentSlots;
 import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
@@ -178,7 +179,7 @@ public final class NodeSettings {
                         + " of the cluster's settings is not in force here: " + reason
                         + "; correct it with 'clusterctl settings'"));
         on.userFiles().missingLines(version.settings()).ifPresent(problems::add);
-        on.problems().report(TOPIC, problems);
+        on.problems().report(TOPIC, ProblemCode.SETTINGS_NOT_APPLIED, problems);
     }
 
     /** The cluster has recorded this version: a start that comes before {@link #apply} is to have it. Never blocks. */

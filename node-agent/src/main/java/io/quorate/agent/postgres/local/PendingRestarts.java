@@ -11,6 +11,8 @@ import io.quorate.agent.postgres.access.TextOfFile;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.slots.SlotCopies;
 import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -75,13 +77,14 @@ final class PendingRestarts {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<PendingRestart> pending = of(session, deadline);
         problems.restartWaits(!pending.isEmpty());
-        List<String> sentences = new ArrayList<>();
+        List<Remark> sentences = new ArrayList<>();
         for (PendingRestart setting : pending) {
             // What keeps it from starting is told already, and a restart is no remedy for that.
             if (!setting.parameter().equals(PreloadedLibraries.AT_START)
                     || (PreloadedLibraries.obstaclesToStart(session).isEmpty()
                             && PreloadedLibraries.passedOver(session).isEmpty())) {
-                sentences.add(setting.toString());
+                sentences.add(
+                        ProblemCode.RESTART_PENDING.remark(setting.toString()).withPublicValue(setting.parameter()));
             }
         }
         problems.report(TOPIC, sentences);

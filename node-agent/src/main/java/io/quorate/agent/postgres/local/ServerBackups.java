@@ -30,6 +30,7 @@ import io.quorate.agent.postgres.restore.StanzaRecord;
 import io.quorate.agent.postgres.restore.VerificationFailures;
 import io.quorate.agent.postgres.restore.VerificationPreconditions;
 import io.quorate.agent.process.StateFile;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -467,7 +468,7 @@ public final class ServerBackups {
     }
 
     /** What people see in the status, until the next one. */
-    public void report(BackupReport report, List<String> problems, List<String> notes) {
+    public void report(BackupReport report, List<Remark> problems, List<Remark> notes) {
         on.problems().note(TOPIC, notes);
         on.problems().backups(report);
         on.problems().report(TOPIC, problems);

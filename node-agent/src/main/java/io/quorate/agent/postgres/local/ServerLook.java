@@ -15,6 +15,7 @@ import io.quorate.agent.postgres.health.ObservationSessions.Answer;
 import io.quorate.agent.postgres.lifecycle.ControlFileWatch;
 import io.quorate.agent.postgres.lifecycle.StartPhase;
 import io.quorate.agent.process.LockFile;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -72,7 +73,7 @@ final class ServerLook {
         // Right before the look at the processes: somebody may put other data there, and start them.
         Optional<String> others = own.look();
         Optional<Long> postmaster = on.processes().postmaster();
-        on.problems().report(OWNER, others.stream().toList());
+        on.problems().report(OWNER, ProblemCode.DATA_UNMANAGED, others.stream().toList());
         if (place.isLost(facts.dataDirectory())) {
             forgetServer();
             return facts.with(ServerProcess.DISPLACED, postmaster, Optional.empty(), UNKNOWN_RECEIVER);
@@ -191,6 +192,7 @@ final class ServerLook {
         on.problems()
                 .report(
                         TOPIC,
+                        ProblemCode.POSTGRES_QUERY_FAILED,
                         isToldElsewhere
                                 ? List.of()
                                 : List.of("PostgreSQL runs, and does not say how it is: "

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.common.ProblemCode;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -35,7 +36,7 @@ final class ServerPlace {
                     + " was renamed, removed or covered under its server, which must not go on; the data is in "
                     + elsewhere.get()
                     + ": unless another node is primary, from which this one is cloned, stop the agent and put it back";
-            on.problems().report(TOPIC, List.of(problem));
+            on.problems().report(TOPIC, ProblemCode.DATA_DIRECTORY_MOVED, List.of(problem));
             LOG.atWarn().addKeyValue("node", on.settings().node()).log(problem);
         }
         return true;

@@ -15,6 +15,7 @@ import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
 import io.quorate.agent.postgres.upkeep.SessionWarnings;
 import io.quorate.agent.postgres.upkeep.TlsUpkeep;
 import io.quorate.agent.postgres.upkeep.Upkeep;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -124,7 +125,7 @@ public final class ServerUpkeep {
             boolean isInRecovery = session.isTrue("SELECT pg_is_in_recovery()");
             new PendingRestarts(on.programs(), on.files()).tell(session, on.problems(), deadline);
             new ManagedFiles(on).writePassFile();
-            on.problems().report(LIBRARIES, missingLibraries(session));
+            on.problems().report(LIBRARIES, ProblemCode.LIBRARY_MISSING, missingLibraries(session));
             mistakes.look(session);
             lateSync.look(session);
             done.addAll(settings.takeBack(session, isInRecovery));
@@ -147,8 +148,8 @@ public final class ServerUpkeep {
 
     private List<String> keepRoles(ServerSession session) throws SQLException, OperationFailed {
         Upkeep kept = roles.keep(session);
-        on.problems().report(ROLES, kept.problems());
-        on.problems().report(SESSIONS, warnings.look(session));
+        on.problems().report(ROLES, ProblemCode.ROLES_INVALID, kept.problems());
+        on.problems().report(SESSIONS, ProblemCode.SESSION_SETTING_UNSAFE, warnings.look(session));
         return kept.done().stream().map(this::tell).toList();
     }
 

@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.health.ServerProgress;
+import io.quorate.common.ProblemCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 final class SlowServer {
     private static final Logger LOG = LoggerFactory.getLogger(SlowServer.class);
     private static final String TOPIC = "slow";
-    private static final String SLOW_ANSWERS = Remarks.SLOW + "it answers health checks late";
-    private static final String SLOW_FLUSH = Remarks.SLOW + "it takes several seconds to flush WAL";
+    private static final String SLOW_ANSWERS = "PostgreSQL is slow: it answers health checks late";
+    private static final String SLOW_FLUSH = "PostgreSQL is slow: it takes several seconds to flush WAL";
 
     /** The report outlasts the incident by at most this, so that it does not disappear with each late answer. */
     private static final Duration LONGEST_REPORT = Duration.ofSeconds(10);
@@ -118,7 +118,7 @@ final class SlowServer {
         }
         if (endOfReport.isEmpty()) {
             LOG.atInfo().addKeyValue("node", on.settings().node()).log(text);
-            on.problems().note(TOPIC, List.of(text));
+            on.problems().note(TOPIC, ProblemCode.POSTGRES_SLOW, List.of(text));
         }
         Deadline end = Deadline.in(waited.multipliedBy(2)).atMost(LONGEST_REPORT);
         endOfReport = endOfReport

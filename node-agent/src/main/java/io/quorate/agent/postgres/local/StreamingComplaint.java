@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.Complaint;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.Problems;
 import io.quorate.agent.postgres.access.ServerLog;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -45,7 +46,8 @@ final class StreamingComplaint {
         try {
             read();
         } catch (IOException e) {
-            problems.complain(Optional.of("why is not known: PostgreSQL's log cannot be read: " + e.getMessage()));
+            problems.complain(Optional.of(ProblemCode.SERVER_LOG_UNREADABLE.remark(
+                    "why is not known: PostgreSQL's log cannot be read: " + e.getMessage())));
         }
     }
 
@@ -56,8 +58,8 @@ final class StreamingComplaint {
         } else if (!next.get().hasPassed()) {
             return;
         } else {
-            problems.complain(
-                    Complaint.ofStreaming(log.since(beforeLast, MOST)).map(words -> "PostgreSQL says: " + words));
+            problems.complain(Complaint.ofStreaming(log.since(beforeLast, MOST))
+                    .map(words -> ProblemCode.WAL_RECEIVER_ERROR.remark("PostgreSQL says: " + words)));
             beforeLast = last;
             last = log.written();
         }

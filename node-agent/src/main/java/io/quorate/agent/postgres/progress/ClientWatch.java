@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.progress;
 
-import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.postgres.access.CommitsBlocked;
 import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
@@ -68,7 +68,7 @@ final class ClientWatch {
         }
         waitingCommits = current;
         if (current.values().stream().anyMatch(Deadline::hasPassed)) {
-            throw new OperationFailed("abandoned because " + PostgresServer.COMMITS_BLOCKED);
+            throw new CommitsBlocked();
         }
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import io.quorate.agent.postgres.access.Problems;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,13 +35,14 @@ public final class KeptReport {
     /** Looks anew. Reads a few small files; not for a thread that must not wait for a disk. */
     public void refresh() {
         try {
-            problems.note(WAL, wal());
-            problems.note(DIRECTORIES, directories());
-            problems.report(DIRECTORIES, shared());
+            problems.note(WAL, ProblemCode.WAL_DISCARDED, wal());
+            problems.note(DIRECTORIES, ProblemCode.DATA_DIRECTORY_RETAINED, directories());
+            problems.report(DIRECTORIES, ProblemCode.TABLESPACE_SHARED, shared());
             problems.report(WAL, List.of());
         } catch (IOException e) {
             problems.report(
                     WAL,
+                    ProblemCode.RETAINED_DATA_UNREADABLE,
                     List.of("what rejoins have kept aside cannot be looked at: " + e + "; see " + files.divergent()));
         }
     }

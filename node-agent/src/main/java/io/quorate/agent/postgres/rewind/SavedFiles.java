@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.process.DurableFiles;
 import io.quorate.agent.process.FileTree;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -164,7 +165,8 @@ public final class SavedFiles {
         Path directory = to.resolveSibling(".").normalize();
         long free = directory.toFile().getUsableSpace();
         if (free > 0 && free - on.settings().reserved().bytes() < Files.size(from)) {
-            throw new OperationFailed("no space left in " + directory + " for the WAL that the rewind has to preserve");
+            throw new OperationFailed(
+                    LegacyText.NO_SPACE_LEFT + " in " + directory + " for the WAL that the rewind has to preserve");
         }
         on.writer().copy(from, to);
     }

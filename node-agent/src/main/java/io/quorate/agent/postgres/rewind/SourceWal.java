@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -157,10 +158,9 @@ public final class SourceWal {
         }
     }
 
-    /** The words "has already been removed" select the advice in {@code clusterctl status}. */
     CloneRequired removed(long segment) {
         return new CloneRequired("WAL segment " + nameOf(segment)
-                + " has already been removed from the primary, and the rewound server cannot recover without it."
+                + " " + LegacyText.WAL_REMOVED + " from the primary, and the rewound server cannot recover without it."
                 + " This node will be cloned; increase max_slot_wal_keep_size to allow a longer absence");
     }
 

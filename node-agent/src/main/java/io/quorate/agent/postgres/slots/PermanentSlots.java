@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,8 +92,13 @@ public final class PermanentSlots {
         } catch (SQLException | OperationFailed e) {
             throw new IOException("the slots cannot be looked after: " + e.getMessage(), e);
         }
-        problems.addAll(losses.values());
-        on.problems().report(TOPIC, problems);
+        on.problems()
+                .report(
+                        TOPIC,
+                        Stream.concat(
+                                        problems.stream().map(ProblemCode.SLOT_NOT_READY::remark),
+                                        losses.values().stream().map(ProblemCode.SLOT_DATA_LOST::remark))
+                                .toList());
     }
 
     private void dropUnwanted(ServerSession session, List<PermanentSlot> wanted, List<String> problems)

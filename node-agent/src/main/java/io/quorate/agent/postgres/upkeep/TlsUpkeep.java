@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -99,6 +100,7 @@ public final class TlsUpkeep {
             on.problems()
                     .report(
                             TOPIC,
+                            ProblemCode.REPLICATION_TLS_REFUSED,
                             refusal.isEmpty()
                                     ? List.of()
                                     : List.of(

@@ -12,6 +12,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.common.Harm;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
@@ -59,7 +60,7 @@ final class ProblemFinderTest {
 
     static Stream<Arguments> problems() {
         return Stream.of(
-                arguments(healthy().notFounded(), "cluster: the cluster has not been founded yet"),
+                arguments(healthy().notFounded(), "cluster: no primary: the cluster has not been initialized yet"),
                 arguments(healthy().vacant(true), "cluster: no primary: nobody holds the lease since node-a released"),
                 arguments(
                         healthy().vacant(false), "cluster: no primary: nobody holds the lease since node-a let expire"),

@@ -7,11 +7,14 @@ import static io.quorate.agent.decision.operator.TestCluster.coordinator;
 import static io.quorate.agent.decision.operator.TestCluster.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.common.Harm;
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
@@ -29,7 +32,7 @@ final class ProblemOrderTest {
 
     private static StatusBuilder broken(String node, String cause) {
         return StatusBuilder.unknown(node, NodeState.STARTING)
-                .remarks(new Remarks(Optional.of(cause), List.of(), List.of(), false));
+                .remarks(new Remarks(Optional.of(LegacyText.remark(cause)), List.of(), List.of(), false));
     }
 
     private static List<Finding> find(TestCluster cluster) {
@@ -54,8 +57,11 @@ final class ProblemOrderTest {
         String gone = "rewinding failed: rewind: WAL segment 000000020000000000000026 has already been removed";
         String lost = "rewinding failed: rewind: the primary node-a restarted or became unreachable";
 
-        assertThat(Remedies.ofStandby(C, NodeState.CLONING, gone)).contains("is being cloned");
-        assertThat(Remedies.ofStandby(C, NodeState.REWINDING, lost))
+        assertThat(Remedies.ofStandby(C, NodeState.CLONING, ProblemCode.REWIND_FAILED.remark(gone))
+                        .text())
+                .contains("is being cloned");
+        assertThat(Remedies.ofStandby(C, NodeState.REWINDING, ProblemCode.REWIND_FAILED.remark(lost))
+                        .text())
                 .contains("retries the rewind", "clusterctl reinit node-c");
     }
 
@@ -63,11 +69,12 @@ final class ProblemOrderTest {
     void nobody_is_told_to_wait_for_a_clone_that_was_given_up() {
         String why = "cloning failed: permission denied for database postgres";
         StatusBuilder streams = StatusBuilder.standby("node-c", "node-a")
-                .remarks(new Remarks(Optional.of(why), List.of(), List.of(), false));
+                .remarks(new Remarks(Optional.of(ProblemCode.CLONE_FAILED.remark(why)), List.of(), List.of(), false));
 
         assertThat(find(healthy().says(streams))).singleElement().satisfies(finding -> {
             assertThat(finding.what()).isEqualTo(why);
-            assertThat(finding.remedy()).contains("'clusterctl reinit'").doesNotContain("tries again");
+            assertThat(finding.hint()).isEqualTo(ProblemCode.CLONE_FAILED.hint("node-c"));
+            assertThat(finding.hint().commands()).containsExactly("clusterctl reinit node-c");
         });
     }
 
@@ -98,7 +105,11 @@ final class ProblemOrderTest {
     @Test
     void the_most_harmful_comes_first() {
         StatusBuilder tidy = StatusBuilder.standby("node-b", "node-a")
-                .remarks(new Remarks(Optional.empty(), List.of(), List.of("1 transaction was discarded"), false));
+                .remarks(new Remarks(
+                        Optional.empty(),
+                        List.of(),
+                        List.of(ProblemCode.WAL_DISCARDED.remark("1 transaction was discarded")),
+                        false));
 
         assertThat(find(healthy()
                         .silent(C)
@@ -113,15 +124,15 @@ final class ProblemOrderTest {
 
     @Test
     void notes_about_dumps_and_backups_are_no_problems_with_asynchronous_replication() {
-        List<String> notes = List.of(
-                Remarks.NOT_DUMPED + "database \"closed\"",
-                Remarks.EXTERNAL_BACKUPS + "backup1",
-                BackupAlarm.PAST_ARCHIVE_GAP.problem("000000010000000000000005"));
+        List<Remark> notes = List.of(
+                ProblemCode.DATABASE_NOT_DUMPED.remark("closed"),
+                ProblemCode.EXTERNAL_BACKUPS.remark("backup1"),
+                ProblemCode.ARCHIVE_GAP_ACKNOWLEDGED.remark("000000010000000000000005"));
         StatusBuilder primary =
                 StatusBuilder.primary("node-a").remarks(new Remarks(Optional.empty(), List.of(), notes, false));
 
         assertThat(find(healthy().async().says(primary)))
-                .filteredOn(finding -> notes.contains(finding.what()))
+                .filteredOn(finding -> notes.stream().anyMatch(note -> note.id().equals(finding.code())))
                 .extracting(Finding::harm)
                 .containsExactly(Harm.NOTE, Harm.NOTE, Harm.NOTE);
     }
@@ -129,7 +140,11 @@ final class ProblemOrderTest {
     @Test
     void what_was_discarded_may_have_been_acknowledged_where_writes_wait_for_no_standby() {
         StatusBuilder tidy = StatusBuilder.standby("node-b", "node-a")
-                .remarks(new Remarks(Optional.empty(), List.of(), List.of("1 transaction was discarded"), false));
+                .remarks(new Remarks(
+                        Optional.empty(),
+                        List.of(),
+                        List.of(ProblemCode.WAL_DISCARDED.remark("1 transaction was discarded")),
+                        false));
 
         assertThat(find(healthy().async().says(tidy)))
                 .filteredOn(finding -> finding.what().equals("1 transaction was discarded"))
@@ -146,6 +161,7 @@ final class ProblemOrderTest {
         Finding first = find(copied).get(0);
         assertThat(first.what()).contains("the data of node-a, node-b, node-c were copied or replaced");
         assertThat(first.remedy()).contains(command);
+        assertThat(first.hint().commands()).containsExactly("clusterctl failover --to node-a");
         assertThat(NextPrimary.of(copied.view(), B).reasons())
                 .anySatisfy(reason -> assertThat(reason).contains("were copied", command));
     }
@@ -165,9 +181,9 @@ final class ProblemOrderTest {
             requested WAL segment 0000 has already been removed            | the WAL that it lacks is gone: if it stays so, 'clusterctl reinit node-b'
             could not access file "pgaudit": No such file or directory     | install on this node what is missing
             cloning failed: permission denied for database postgres        | give that role its right
-            something new                                                  | mend that; its agent tries again by itself
+            something new                                                  | fix the error; the agent retries automatically
             """)
     void a_remedy_fits_the_cause(String cause, String remedy) {
-        assertThat(Remedies.of(B, cause)).startsWith(remedy);
+        assertThat(Remedies.of(B, cause).text()).startsWith(remedy);
     }
 }

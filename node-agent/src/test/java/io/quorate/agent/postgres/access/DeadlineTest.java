@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.agent.process.ProgramRun;
 import io.quorate.agent.process.Programs;
 import io.quorate.agent.process.Progress;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +70,8 @@ class DeadlineTest {
             deadline = Deadline.afterStall(STALL, note.showing(advancing, () -> "8 MB written"));
             deadline.await("for the note", POLL, () -> !problems.all().isEmpty());
             assertThat(problems.remarks().notes())
+                    .filteredOn(remark -> remark.code() == ProblemCode.OPERATION_IN_PROGRESS)
+                    .extracting(Remark::text)
                     .singleElement()
                     .asString()
                     .matches("checkpoint in progress for \\d+ s: 8 MB written");

@@ -93,7 +93,8 @@ class ReleaseDataIT {
         try (LocalPostgresServer next = nextAgent()) {
             next.belongTo(ofSystem(system));
             assertThat(TestServers.look(next).process()).isEqualTo(ServerProcess.FOREIGN);
-            assertThat(next.remarks().problems()).anyMatch(text -> text.contains("was given back"));
+            assertThat(next.remarks().problems())
+                    .anyMatch(problem -> problem.text().contains("was given back"));
             assertThat(next.endAtOnce(LIMIT)).isTrue();
         }
         LocalPostgresServer blind = nextAgent();

@@ -7,6 +7,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.process.StandInServer;
+import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,7 +68,7 @@ class SlowServerIT {
         assertThat(slow.admitsClients()).isTrue();
         assertThat(slow.replication()).isEqualTo(Replication.NONE);
         assertThat(primary.server().poll().process()).isEqualTo(ServerProcess.SLOW_PRIMARY);
-        assertThat(primary.server().remarks().notes()).anyMatch(note -> note.startsWith("PostgreSQL is slow"));
+        assertThat(primary.server().remarks().notes()).anyMatch(note -> note.code() == ProblemCode.POSTGRES_SLOW);
 
         primary.execute("DELETE FROM delay");
 

@@ -9,6 +9,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.access.Problems;
 import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.access.ServerLog;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +48,7 @@ class StreamingComplaintTest {
 
     private Optional<String> look(boolean isStreaming) {
         complaint.look(standby(isStreaming));
-        return problems.remarks().cause();
+        return problems.remarks().cause().map(Remark::text);
     }
 
     @Test

@@ -2,9 +2,10 @@ package io.quorate.agent.postgres.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;
 import java.io.IOException;
@@ -69,7 +70,11 @@ class SlowProcessIT {
         servers.makePrimary(a);
         a.done(a.server().checkpoint(TestServers.OPERATION_LIMIT));
         var unused = sampler.scheduleWithFixedDelay(
-                () -> notes.addAll(a.server().remarks().notes()), 0, 100, TimeUnit.MILLISECONDS);
+                () -> notes.addAll(
+                        a.server().remarks().notes().stream().map(Remark::text).toList()),
+                0,
+                100,
+                TimeUnit.MILLISECONDS);
     }
 
     @AfterEach
@@ -145,8 +150,10 @@ class SlowProcessIT {
         stopCheckpointer();
         var unused = sampler.submit(() -> a.execute("SET synchronous_commit = on; CREATE TABLE waiting (id int)"));
 
-        assertThat(a.failed(a.server().checkpoint(TestServers.OPERATION_LIMIT)))
-                .contains(PostgresServer.COMMITS_BLOCKED);
+        assertThat(a.server().checkpoint(TestServers.OPERATION_LIMIT))
+                .isInstanceOfSatisfying(
+                        ActionResult.Failed.class,
+                        failed -> assertThat(failed.extent()).isEqualTo(ActionResult.Extent.COMMITS_BLOCKED));
     }
 
     @Test

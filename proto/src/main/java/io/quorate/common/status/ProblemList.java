@@ -1,8 +1,9 @@
-package io.quorate.client.view;
+package io.quorate.common.status;
 
-import io.quorate.common.status.MemberState;
-import io.quorate.common.status.MemberView;
-import io.quorate.common.status.WritablePrimary;
+import io.quorate.common.Harm;
+import io.quorate.common.Hint;
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.PauseState;
@@ -14,13 +15,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Everything that is wrong, each with what to do: what agents report, and what follows from the status itself. */
 public final class ProblemList {
     private static final double MS_PER_SECOND = 1_000.0;
-    private static final Pattern NO_PRIMARY = Pattern.compile("^no (known )?primary|^the cluster has not been founded");
 
     private ProblemList() {}
 
@@ -34,31 +33,43 @@ public final class ProblemList {
         return all(status).stream().filter(Problem::getNote).toList();
     }
 
-    private static List<Problem> all(ClusterStatus status) {
+    /** Returns the problems and the notes. Every entry has a code and a severity, whichever version reported it. */
+    public static List<Problem> all(ClusterStatus status) {
         Set<Problem> problems = new LinkedHashSet<>(ofCluster(status));
-        problems.addAll(status.getProblemsList());
+        status.getProblemsList().forEach(problem -> problems.add(withCode(problem)));
         for (MemberStatus member : status.getMembersList()) {
             problems.addAll(ofMember(member, status));
         }
         return new ArrayList<>(problems);
     }
 
+    private static Problem withCode(Problem problem) {
+        if (!problem.getCode().isEmpty()) {
+            return problem;
+        }
+        ProblemCode code = LegacyText.problemCode(problem.getWhat());
+        // The earlier agent has decided whether the entry is a note.
+        Harm asProblem = code.harm() == Harm.NOTE ? Harm.NODE : code.harm();
+        Harm harm = problem.getNote() ? Harm.NOTE : asProblem;
+        return problem.toBuilder()
+                .setCode(code.id())
+                .setSeverity(harm.severity())
+                .build();
+    }
+
     private static List<Problem> ofCluster(ClusterStatus status) {
         List<Problem> problems = new ArrayList<>();
         if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
             problems.add(problem(
-                    "", "no majority confirmed this status: it is what the reachable agents know", reach(status)));
-        } else if (status.getPrimary().isEmpty() && !isToldWithoutPrimary(status)) {
-            problems.add(problem(
                     "",
-                    "no primary: nothing can be written",
-                    "a failover takes some seconds; if this stays, look at the other problems and the agents' logs"));
+                    ProblemCode.STATUS_UNCONFIRMED,
+                    "no majority confirmed this status: it is what the reachable agents know",
+                    reach(status)));
+        } else if (status.getPrimary().isEmpty() && !isToldWithoutPrimary(status)) {
+            problems.add(problem("", ProblemCode.NO_PRIMARY, "no primary: nothing can be written"));
         } else if (!status.getPrimary().isEmpty()) {
             WritablePrimary.clusterObstacle(status)
-                    .ifPresent(why -> problems.add(problem(
-                            "",
-                            "writes wait: " + why,
-                            "wait some seconds; if this stays, the problems of the nodes say why")));
+                    .ifPresent(why -> problems.add(problem("", ProblemCode.WRITES_BLOCKED, "writes wait: " + why)));
         }
         return problems;
     }
@@ -67,19 +78,23 @@ public final class ProblemList {
     private static boolean isToldWithoutPrimary(ClusterStatus status) {
         return status.getProblemsList().stream()
                 .anyMatch(problem -> problem.getNode().isEmpty()
-                        && NO_PRIMARY.matcher(problem.getWhat()).find());
+                        && ProblemCode.of(withCode(problem).getCode()).explainsMissingPrimary());
     }
 
-    private static String reach(ClusterStatus status) {
+    private static Hint reach(ClusterStatus status) {
         String missing = status.getMembersList().stream()
                 .filter(member -> MemberView.of(member).isIn(MemberState.UNREACHABLE))
                 .map(member -> member.getMember().getName())
                 .collect(Collectors.joining(", "));
         boolean isPaused = status.getPause().getKind() == PauseState.Kind.KIND_PAUSED;
         return missing.isEmpty()
-                ? "repeat it in some seconds; give the endpoints of all nodes"
-                : "start the agents of " + missing + "; without a majority "
-                        + (isPaused ? "nothing but the paused primary goes on" : "no node stays or becomes primary");
+                ? ProblemCode.STATUS_UNCONFIRMED.hint("")
+                : Hint.of(
+                        "start the agents of " + missing + "; without a majority "
+                                + (isPaused
+                                        ? "nothing but the paused primary goes on"
+                                        : "no node stays or becomes primary"),
+                        Hint.SHOW_AGENT_STATUS);
     }
 
     /** What the node says itself; what its state says only if nobody explained it. */
@@ -88,9 +103,9 @@ public final class ProblemList {
         MemberView view = MemberView.of(member);
         List<Problem> problems = new ArrayList<>();
         if (!view.isIn(MemberState.UNREACHABLE)) {
-            member.getStatus().getProblemsList().stream()
-                    .filter(what -> !isListed(status, name, what))
-                    .forEach(what -> problems.add(problem(name, what, "")));
+            NodeRemarks.all(member.getStatus()).stream()
+                    .filter(remark -> !isListed(status, name, remark.text()))
+                    .forEach(remark -> problems.add(problem(name, remark.id(), Harm.NODE, remark.text(), Hint.NONE)));
         }
         boolean isExplained = !problems.isEmpty()
                 || status.getProblemsList().stream()
@@ -117,17 +132,10 @@ public final class ProblemList {
     private static Optional<Problem> fromState(String name, MemberState state, MemberStatus member) {
         return switch (state) {
             case UNREACHABLE ->
-                Optional.of(problem(
-                        name,
-                        "not reachable" + lastHeard(member),
-                        "check its host and network, and start its agent; it comes back by itself"));
-            case STOPPED ->
-                Optional.of(problem(name, "PostgreSQL is stopped", "look at the log of the agent of " + name));
+                Optional.of(problem(name, ProblemCode.NODE_UNREACHABLE, "not reachable" + lastHeard(member)));
+            case STOPPED -> Optional.of(problem(name, ProblemCode.POSTGRES_STOPPED, "PostgreSQL is stopped"));
             case FENCED ->
-                Optional.of(problem(
-                        name,
-                        "fenced: it accepts no writes and does not stream",
-                        "look at the log of the agent of " + name));
+                Optional.of(problem(name, ProblemCode.NODE_FENCED, "fenced: it accepts no writes and does not stream"));
             case RUNNING, STREAMING, CATCHING_UP, CLONING, REWINDING, STARTING -> Optional.empty();
         };
     }
@@ -138,11 +146,30 @@ public final class ProblemList {
                 : "";
     }
 
-    private static Problem problem(String node, String what, String remedy) {
+    /** Creates a problem with the severity and the hint of its code. */
+    public static Problem problem(String node, ProblemCode code, String what) {
+        return problem(node, code, what, code.hint(node));
+    }
+
+    private static Problem problem(String node, ProblemCode code, String what, Hint hint) {
+        return problem(node, code.id(), code.harm(), what, hint);
+    }
+
+    /**
+     * Creates a problem or a note.
+     *
+     * @param node empty if it concerns the cluster
+     * @param code the identifier of a {@link ProblemCode}, possibly of a later version
+     */
+    public static Problem problem(String node, String code, Harm harm, String what, Hint hint) {
         return Problem.newBuilder()
                 .setNode(node)
+                .setCode(code)
+                .setSeverity(harm.severity())
+                .setNote(harm == Harm.NOTE)
                 .setWhat(what)
-                .setRemedy(remedy)
+                .setRemedy(hint.text())
+                .addAllCommands(hint.commands())
                 .build();
     }
 }

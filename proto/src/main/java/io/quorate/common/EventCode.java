@@ -1,0 +1,80 @@
+package io.quorate.common;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Identifies an event that neither a rule nor an operator caused. The stored format of an event has no field for a
+ * code, so it is stored as the first fact, where earlier versions display it harmlessly. A constant must never be
+ * renamed.
+ */
+public enum EventCode {
+    PROMOTED(true, "was promoted"),
+    FENCED(true, "stopped PostgreSQL because the lease had expired"),
+    LOG_FORMAT_UPGRADED(true, "upgraded the format of the Raft log"),
+    OPERATION_FAILED(false, "an operation of the agent failed"),
+    HOOK_FAILED(false, "the role change hook failed"),
+    POOL_NOT_PAUSED(false, "continued a switchover without waiting for a connection pool"),
+    DISK_SWITCHOVER(false, "requested a switchover because the primary is out of disk space"),
+    SETTINGS_ADOPTED(false, "made the settings of the adopted server cluster-wide"),
+    SLOTS_ADOPTED(false, "made the replication slots of the adopted server permanent"),
+    SLOTS_NOT_ADOPTED(false, "could not adopt replication slots"),
+    SLOT_DATA_LOST(false, "the consumer of a replication slot has missed changes"),
+    WAL_ARCHIVE_CHECKED(false, "reported on WAL that a previous primary may not have archived"),
+    SERVER_REPAIRED(false, "repaired a role or a setting that Quorate needs"),
+    UNKNOWN(false, "the details are not shown without a login");
+
+    private static final String FACT_PREFIX = "code: ";
+
+    private final boolean isTextPublic;
+    private final String summary;
+
+    EventCode(boolean isTextPublic, String summary) {
+        this.isTextPublic = isTextPublic;
+        this.summary = summary;
+    }
+
+    /** Returns the code with this identifier, or {@link #UNKNOWN} for a code of a later version. */
+    public static EventCode of(String id) {
+        return Arrays.stream(values())
+                .filter(code -> code.id().equals(id))
+                .findFirst()
+                .orElse(UNKNOWN);
+    }
+
+    /** Returns the identifier that a stored event has. For an event of an earlier version it is derived from the text. */
+    public static String idOf(String text, List<String> facts) {
+        return hasCode(facts)
+                ? facts.get(0).substring(FACT_PREFIX.length())
+                : LegacyText.eventCode(text).id();
+    }
+
+    /** Returns the facts of a stored event without the one that holds its code. */
+    public static List<String> withoutCode(List<String> facts) {
+        return hasCode(facts) ? facts.subList(1, facts.size()) : facts;
+    }
+
+    private static boolean hasCode(List<String> facts) {
+        return !facts.isEmpty() && facts.get(0).startsWith(FACT_PREFIX);
+    }
+
+    /** Returns the stable identifier, such as {@code promoted}. */
+    public String id() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the fact that stores this code. */
+    public String asFact() {
+        return FACT_PREFIX + id();
+    }
+
+    /** Returns true if the text of the event never quotes anything, so that it may be shown without a login. */
+    public boolean isTextPublic() {
+        return isTextPublic;
+    }
+
+    public String summary() {
+        return summary;
+    }
+}

@@ -1,0 +1,50 @@
+package io.quorate.common.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.quorate.common.Harm;
+import io.quorate.common.Hint;
+import io.quorate.common.ProblemCode;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Problem;
+import io.quorate.proto.v1.StatusSource;
+import org.junit.jupiter.api.Test;
+
+class ProblemListTest {
+    private static ClusterStatus withoutPrimary(Problem problem) {
+        return ClusterStatus.newBuilder()
+                .setSource(StatusSource.STATUS_SOURCE_QUORUM)
+                .addProblems(problem)
+                .build();
+    }
+
+    @Test
+    void a_missing_primary_is_listed_once_whatever_the_wording() {
+        Problem reported = ProblemList.problem("", ProblemCode.NO_LEASE_HOLDER, "any wording");
+
+        assertThat(ProblemList.all(withoutPrimary(reported))).containsExactly(reported);
+    }
+
+    @Test
+    void a_problem_of_a_released_agent_gets_a_code_and_keeps_its_remedy() {
+        Problem released = Problem.newBuilder()
+                .setWhat("no primary: nobody holds the lease")
+                .setRemedy("wait")
+                .build();
+
+        assertThat(ProblemList.all(withoutPrimary(released)))
+                .extracting(Problem::getCode, Problem::getSeverity, Problem::getRemedy)
+                .containsExactly(tuple("no_lease_holder", "critical", "wait"));
+    }
+
+    @Test
+    void a_problem_of_a_later_version_is_passed_on_unchanged() {
+        Problem later = ProblemList.problem("", "of_a_later_version", Harm.NOTE, "text", Hint.of("advice", "command"));
+
+        assertThat(ProblemList.notesOf(withoutPrimary(later))).containsExactly(later);
+        assertThat(ProblemList.of(withoutPrimary(later)))
+                .extracting(Problem::getCode)
+                .containsExactly("no_primary");
+    }
+}
