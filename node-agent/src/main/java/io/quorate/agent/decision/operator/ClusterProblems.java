@@ -80,11 +80,11 @@ final class ClusterProblems {
 
     private static Finding detaching(ClusterView view, NodeId holder, String what) {
         Finding finding = Finding.ofCluster(ProblemCode.DETACHING, holder, what);
-        String wayBack = "'clusterctl release --cancel' has the cluster go on";
+        String wayBack = "'clusterctl detach --cancel' has the cluster go on";
         if (!view.isReachable(holder)) {
             return finding.withHint(Hint.of(
                     "start the agent on " + holder + ", which has to stop PostgreSQL there; " + wayBack,
-                    "clusterctl release --cancel",
+                    "clusterctl detach --cancel",
                     Hint.SHOW_AGENT_STATUS));
         }
         return cause(view, holder).isPresent() ? finding.withAdvice(wayBack) : finding;

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * record, there is a new word. What a standby acknowledged or promised in one life counts for nothing in the next.
  *
  * <p>The record also tells that the directory is this node's, should it have lost its fence. So one is begun only for a directory behind the
- * fence, and {@code release-data} takes it away. Thread-safe.
+ * fence, and {@code detach-data} takes it away. Thread-safe.
  */
 public final class DataIncarnation {
     private static final Logger LOG = LoggerFactory.getLogger(DataIncarnation.class);

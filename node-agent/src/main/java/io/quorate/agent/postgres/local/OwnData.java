@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tells the cluster's data from any other that stand in their place: these have the standing fence, or a server that an agent of this node has
- * started, or are the very directory that the node has always had. A fence that is missing is no consent: only {@code release-data} gives data
+ * started, or are the very directory that the node has always had. A fence that is missing is no consent: only {@code detach-data} gives data
  * back. All else is somebody else's, and nothing of it is ended, started, fenced, changed or moved. Thread-safe.
  */
 public final class OwnData {
@@ -282,7 +282,7 @@ public final class OwnData {
                     + ", and this cluster's is " + Long.toUnsignedString(clusters.orElseThrow());
         } else if (DataDirectoryLook.isThere(files.released())) {
             whose = "was given back";
-            way = "to have the cluster use it, stop its server and run 'quorate-agent release-data --undo'; or ";
+            way = "to have the cluster use it, stop its server and run 'quorate-agent detach-data --undo'; or ";
         } else if (hasHadData()) {
             whose = "has no fence of Quorate's: it was given back by an earlier release, or somebody has put it there";
             way =

@@ -213,7 +213,7 @@ class AdoptionIT {
         a.done(a.server().stopFast(LIMIT));
         a.done(release(a).release(LIMIT));
 
-        assertThat(a.failed(a.restartAgent().startFenced(LIMIT))).contains("release-data --undo");
+        assertThat(a.failed(a.restartAgent().startFenced(LIMIT))).contains("detach-data --undo");
         a.done(release(a).undo(LIMIT));
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 5);

@@ -106,8 +106,8 @@ class ReleaseDataIT {
 
         try (LocalPostgresServer next = nextAgent()) {
             assertThat(TestServers.look(next).process()).isEqualTo(ServerProcess.FOREIGN);
-            assertThat(a.failed(next.startFenced(LIMIT))).contains("release-data --undo");
-            assertThat(a.failed(next.restoreFence(LIMIT))).contains("release-data --undo");
+            assertThat(a.failed(next.startFenced(LIMIT))).contains("detach-data --undo");
+            assertThat(a.failed(next.restoreFence(LIMIT))).contains("detach-data --undo");
         }
     }
 
