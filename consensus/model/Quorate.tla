@@ -1,94 +1,96 @@
 ------------------------------ MODULE Quorate ------------------------------
 (***************************************************************************)
-(* The protocol of Quorate: who may be primary, what it may acknowledge,   *)
-(* and whose word an election needs. README.md beside this file says what  *)
-(* is left out, and which code each action stands for.                     *)
+(* The Quorate protocol: which node may be primary, which writes it may    *)
+(* acknowledge, and which promises an election needs. README.md in this    *)
+(* directory lists the simplifications, and the code that implements each  *)
+(* action.                                                                 *)
 (*                                                                         *)
-(* Read it in the order of the file: state, what counts, PostgreSQL, the   *)
-(* election, the new primary, its standbys, what goes wrong, time, and     *)
-(* last what must hold.                                                    *)
+(* The sync record in the Raft log names the standbys V that may have      *)
+(* acknowledged writes, and the number q of their promises that an         *)
+(* election needs. In identifiers, a life is an incarnation of a data      *)
+(* directory, and a doubt is a suspicion that the lease holder has failed. *)
 (***************************************************************************)
 EXTENDS Integers, Sequences, FiniteSets, TLC
 
 CONSTANTS
-    Nodes,          \* those with a PostgreSQL; each is a voter too
-    First,          \* the primary at the beginning
-    None,           \* no lease, no server, no report, no renewal
-    MaxEpoch,       \* how many epochs are granted
-    MaxWal,         \* how many records a WAL has at most; a promotion writes one
-    MaxRevision,    \* how often the record of one epoch is written
-    MaxLives,       \* how many data directories are replaced or rewound
-    Counts,         \* how many acknowledgements the settings may ask for
-    Strict          \* a primary never goes on alone
+    Nodes,          \* The data nodes. Each is also a Raft voter.
+    First,          \* The initial primary.
+    None,           \* The absence of a lease, server, report or renewal.
+    MaxEpoch,       \* The number of epochs that can be granted.
+    MaxWal,         \* The maximum number of WAL records. A promotion writes one.
+    MaxRevision,    \* The maximum revision of the sync record within one epoch.
+    MaxLives,       \* The number of data directories that can be replaced or rewound.
+    Counts,         \* The possible values of the acknowledgements setting.
+    Strict          \* If TRUE, a primary never commits without a synchronous standby.
 
-CONSTANTS           \* Time. Without it a lease may end whenever it likes, and
-    Timed,          \* whoever has lost one may go on for as long as it likes.
-    Duration,       \* of a lease
-    Longest,        \* of one whose holder's agent is restarted
-    Margin,         \* by which its holder stops earlier
-    Lateness,       \* clocks that run apart, and the guard's time to stop
-    MaxFrozen       \* how many agents stand still at the same time
+CONSTANTS           \* Time. In an untimed model a lease can expire at any moment,
+    Timed,          \* and a node that has lost its lease can continue indefinitely.
+    Duration,       \* The normal lease duration.
+    Longest,        \* The lease duration while the holder's agent restarts.
+    Margin,         \* The safety margin: the holder stops this much before expiry.
+    Lateness,       \* Clock drift plus the time that the guard needs to kill PostgreSQL.
+    MaxFrozen       \* The maximum number of agents that are frozen at the same time.
 
-CONSTANTS           \* The parts of the protocol. Each broken variant lacks one.
-    Guard,          \* a process beside the agent ends PostgreSQL at the deadline
-    CountRenewals,  \* an expiry names the renewals it saw, and a later one overtakes it
-    Binding,        \* a renewal for a shorter time takes the later deadline away before it is sent
-    Fence,          \* a server that is started by hand comes up read-only
-    Promises,       \* a standby receives nothing older once it has reported its position
-    Establishment,  \* clients get in when enough standbys hold what was recovered
-    Proof,          \* the record is narrowed only when the narrower set is in force,
-    Confirmation,   \*   and has confirmed what was written before
-    WithinRecord,   \* PostgreSQL waits only for who is recorded: record first, then widen
-    Incarnations,   \* a promise counts for one life of a data directory
-    FreshProof,     \* what is in force is proven anew when a listed standby begins another life
-    GranteeLives    \* the last grantee counts for the life of its data directory that it was chosen for
+CONSTANTS           \* The protocol's safeguards. Each broken variant disables one.
+    Guard,          \* A process outside the agent kills PostgreSQL at the lease deadline.
+    CountRenewals,  \* An expiry carries the renewal count, so a later renewal invalidates it.
+    Binding,        \* The holder lowers its deadline before it sends a shorter renewal.
+    Fence,          \* A server that is started by hand is read-only.
+    Promises,       \* After reporting its position, a standby receives no WAL of an older epoch.
+    Establishment,  \* A primary accepts clients only after enough standbys have its recovered WAL.
+    Proof,          \* The sync record is narrowed only when the narrower set is in effect
+    Confirmation,   \*   and has confirmed all earlier WAL.
+    WithinRecord,   \* A standby is added to the sync record before PostgreSQL waits for it.
+    Incarnations,   \* A promise is valid for one incarnation of a data directory.
+    FreshProof,     \* The set in effect is confirmed again when a listed standby has a new incarnation.
+    GranteeLives    \* The last grantee counts only with the incarnation for which it was elected.
 
 CONSTANTS           \* Eager failover.
-    Eager,          \* a lease may be doubted, and the next one granted before it has run out
-    Replies         \* a confirmation may arrive long after its standby has promised
+    Eager,          \* A lease holder can be suspected, and replaced before its lease expires.
+    Replies         \* A standby's confirmation can arrive long after the standby has promised.
 
-CONSTANTS           \* Its parts. Each of its broken variants lacks one.
-    Numbers,        \* a promise counts in the doubt that it was given in, and in no other
-    Bound,          \* it binds until a renewal has ended that doubt
-    JudgedNow,      \* V and q are those of the grant, not those of the doubt
-    AloneCounts,    \* no promises of standbys are enough against a holder that is alone
-    HolderOnly,     \* only who holds the lease in the log changes the record
-    HolderSilent,   \* the holder of a doubted lease promises nothing
-    UsualOnly       \* a lease that lasts longer than usual is not doubted
+CONSTANTS           \* The safeguards of eager failover. Each broken variant disables one.
+    Numbers,        \* A promise counts only during the suspicion in which it was made.
+    Bound,          \* A promise is binding until a renewal has ended that suspicion.
+    JudgedNow,      \* A grant uses the current V and q, not those from the start of the suspicion.
+    AloneCounts,    \* Standbys' promises cannot replace a holder that has no synchronous standby.
+    HolderOnly,     \* Only the lease holder according to the Raft log can change the sync record.
+    HolderSilent,   \* The suspected lease holder makes no promise.
+    UsualOnly       \* The holder of an extended lease is not suspected.
 
-VARIABLES           \* What the log has recorded.
-    lease,          \* None, or holder, epoch, the life it was chosen for, renewed or not, how long it lasts,
-                    \* and None or the doubt about it
-    lastEpoch,      \* the last one granted
-    grantee,        \* to whom that was granted, and for which life
-    rec             \* of the last established epoch: holder and its life, V, q, revision
+VARIABLES           \* The state in the Raft log.
+    lease,          \* None, or the holder, epoch, incarnation, whether it was renewed, its duration,
+                    \* and the suspicion of its holder, if any.
+    lastEpoch,      \* The last epoch that was granted.
+    grantee,        \* The node and incarnation to which that epoch was granted.
+    rec             \* The sync record of the last established epoch: holder, incarnation, V, q, revision.
 
-VARIABLES           \* What a node keeps on its disk.
-    wal,            \* a sequence of epochs: record i was written by the holder of epoch wal[n][i]
-    life,           \* of the data directory, its incarnation: no two have the same but the first
-    promised,       \* nothing is received from before this epoch
-    report          \* None, or position and life as reported with that promise
+VARIABLES           \* The state on each node's disk.
+    wal,            \* A sequence of epochs: record i was written by the holder of epoch wal[n][i].
+    life,           \* The incarnation of the data directory. All but the initial ones are unique.
+    promised,       \* The node receives no WAL from a primary of an earlier epoch than this.
+    report          \* None, or the position and incarnation that were reported with the promise.
 
-VARIABLE server     \* None: in recovery, read-only. Else a primary: its epoch, open to clients
-                    \* or not, the set it was told to wait for, the sets that may be in force,
-                    \* whether that is proven, and where the WAL ended then
+VARIABLE server     \* None for a read-only server in recovery. For a primary: its epoch, whether it
+                    \* accepts clients, the configured synchronous set, the sets that may be in effect,
+                    \* whether the set is confirmed to be in effect, and the end of WAL at that time.
 
 VARIABLES           \* Time and agents.
-    left,           \* until the holder's server has ended for certain
-    silence,        \* since the coordinator saw a renewal, or the grant
-    renewal,        \* None, or one on its way: by whom, for which epoch, for how long, its age, applied or not
-    expiring,       \* an ExpireLease is on its way, and nothing has overtaken it
-    frozen          \* agents that stand still
+    left,           \* The time until the holder's server is certain to be stopped.
+    silence,        \* The time since the coordinator saw a renewal or the grant.
+    renewal,        \* None, or the renewal in flight: sender, epoch, duration, age, whether it is applied.
+    expiring,       \* TRUE if an ExpireLease command is in flight and no renewal has invalidated it.
+    frozen          \* The agents that are frozen.
 
-VARIABLES           \* Eager failover. Without it they never change.
-    void,           \* whose last promise was given in a doubt that a renewal has ended
-    late,           \* what a standby has confirmed before it promised, and to which epoch
-    overlap         \* steps of time since a doubted lease was ended by a grant
+VARIABLES           \* Eager failover. These variables are constant without it.
+    void,           \* The nodes whose last promise belongs to a suspicion that a renewal has ended.
+    late,           \* The position and epoch that a standby confirmed before it promised.
+    overlap         \* The ticks since a grant replaced a suspected lease holder.
 
-VARIABLES           \* Nobody in the cluster knows these.
-    acked,          \* the WAL up to the last record whose write was acknowledged or seen
-    ackEpoch,       \* in which epoch that was
-    step            \* the last action in words; not part of the state (see View)
+VARIABLES           \* History variables, which no node can read.
+    acked,          \* The WAL up to the last record that was acknowledged or visible to a client.
+    ackEpoch,       \* The epoch in which that happened.
+    step            \* A description of the last action. It is not part of the state (see View).
 
 logged == <<lease, lastEpoch, grantee, rec>>
 disks == <<wal, life, promised, report>>
@@ -99,24 +101,24 @@ View == <<logged, disks, server, time, ghosts, eager>>
 vars == <<View, step>>
 
 -----------------------------------------------------------------------------
-(* What counts *)
+(* Definitions *)
 
 Others(n) == Nodes \ {n}
 Epochs == 1..MaxEpoch
 Lives == 1..(MaxLives + 1)
 
-\* S and k: any k of the standbys S have a write before it is acknowledged.
+\* A synchronous set: a write is acknowledged once any k of the standbys in s have it.
 Blocked == [s |-> {}, k |-> 1]
 Nobody == [s |-> {}, k |-> 0]
 Smaller(x, y) == IF x < y THEN x ELSE y
 SetsOf(n) == {set \in {[s |-> s, k |-> IF Strict THEN k ELSE Smaller(k, Cardinality(s))] :
                              s \in SUBSET Others(n) \ {{}}, k \in Counts} : set.k <= Cardinality(set.s)}
 
-\* V is a set of pairs: a node, and the life of its data directory that is meant.
+\* V is a set of pairs of a node and the incarnation of its data directory.
 Members == {m[1] : m \in rec.v}
 InLives(set) == {<<n, life[n]>> : n \in set}
 Promised(v, k) == IF v = {} THEN 0 ELSE Cardinality(v) - k + 1
-\* How many of V have each acknowledged write.
+\* The minimum number of members of V that have each acknowledged write.
 ReliedOn == Cardinality(rec.v) - rec.q + 1
 
 Same(one, other) == one = other \/ ~Incarnations
@@ -133,7 +135,7 @@ IsDoubted == lease # None /\ lease.doubt # None
 HoldsEpoch(n) == HoldsLease(n) /\ IsPrimary(n) /\ server[n].epoch = lease.epoch
 IsRecorded(p) == IsPrimary(p) /\ rec.holder = p /\ rec.epoch = server[p].epoch
 
-\* Printed once by each worker: what has been reached, for who doubts that a green run has seen anything.
+\* Prints once per worker that a situation was reached, to show that a passing run is not vacuous.
 Reached(register, what) ==
     IF TLCGet(register) = 0 THEN PrintT(<<"reached", what>>) /\ TLCSet(register, 1) ELSE TRUE
 ASSUME \A register \in 1..20 : TLCSet(register, 0)
@@ -141,10 +143,10 @@ ASSUME \A register \in 1..20 : TLCSet(register, 0)
 Says(words) == step' = words
 
 -----------------------------------------------------------------------------
-(* PostgreSQL: it writes, streams, and releases a commit when its standbys have it *)
+(* PostgreSQL: writes, streaming replication and synchronous commit *)
 
-\* A standby receives from whoever runs in an epoch that it has not promised away: the names of
-\* standbys carry the epoch, and the promise is asked before a receiver is pointed anywhere.
+\* A standby can stream from any primary whose epoch is not below its promise. Standby names include
+\* the epoch, and the agent checks the promise before it configures the WAL receiver.
 Streams(n, p) ==
     /\ n # p /\ ~IsPrimary(n) /\ IsPrimary(p)
     /\ promised[n] <= server[p].epoch
@@ -152,8 +154,9 @@ Streams(n, p) ==
 
 Holds(n, p, position) == Streams(n, p) /\ Len(wal[n]) >= position
 
-\* Each walsender lists itself by the set that it has read, and counts all listed by its own k. While a
-\* change is under way, each may have read any of the sets that may be in force.
+\* Each WAL sender decides whether it is synchronous from the set that it has read, and counts all
+\* synchronous senders against its own k. During a change, each sender may have read any of the sets
+\* that may be in effect.
 ReleasesBy(p, confirming) ==
     \/ Nobody \in server[p].inForce
     \/ \E read \in [Others(p) -> server[p].inForce] :
@@ -163,7 +166,7 @@ ReleasesBy(p, confirming) ==
 Releases(p, position) == ReleasesBy(p, {n \in Others(p) :
     Holds(n, p, position) \/ (late[n].epoch = server[p].epoch /\ position <= late[n].end)})
 
-\* Whatever it were to write now.
+\* TRUE if the primary could acknowledge a write that it made now.
 CouldAcknowledge(p) == IsPrimary(p) /\ server[p].open /\ ReleasesBy(p, {n \in Others(p) : Streams(n, p)})
 
 Write(p) ==
@@ -198,17 +201,17 @@ Acknowledge(p) ==
              THEN Reached(5, "a write is acknowledged by a data directory in its second life") ELSE TRUE
     /\ UNCHANGED <<logged, disks, server, time, eager>>
 
-\* It crashes, or its agent ends it. Its next start is in recovery, behind the standing fence.
+\* The server crashes, or its agent kills it. The fence makes its next start read-only.
 EndServer(n) ==
     /\ IsPrimary(n)
     /\ server' = [server EXCEPT ![n] = None]
-    /\ Says(<<"the server of", n, "ends, and comes up read-only">>)
+    /\ Says(<<"the server of", n, "stops, and restarts read-only">>)
     /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
 -----------------------------------------------------------------------------
 (* The election *)
 
-\* First it stops to receive, for good; then it reports how far it came.
+\* The standby permanently stops receiving WAL of older epochs, and then reports its position.
 Promise(n) ==
     /\ lease = None \/ (IsDoubted /\ (HolderSilent => ~HoldsLease(n)))
     /\ lastEpoch < MaxEpoch
@@ -222,7 +225,7 @@ Promise(n) ==
        IN \E reply \in IF Replies /\ replies # {} THEN replies ELSE {late[n]} : late' = [late EXCEPT ![n] = reply]
     /\ UNCHANGED <<logged, wal, life, server, time, ghosts, overlap>>
 
-\* Positions compare by the epoch of their WAL, then by its length.
+\* Positions are compared by the epoch of the last WAL record, and then by the length of the WAL.
 IsBehind(one, other) == one.epoch < other.epoch \/ (one.epoch = other.epoch /\ one.end < other.end)
 
 SatisfyRecord(nodes) ==
@@ -231,8 +234,8 @@ SatisfyRecord(nodes) ==
        \/ /\ by.v # {} \/ (IsDoubted /\ ~AloneCounts)
           /\ Cardinality({m \in by.v : m[1] \in nodes /\ Same(report[m[1]].life, m[2])}) >= by.q
 
-\* It had everything when it was chosen, and nothing was acknowledged since. Once its epoch is
-\* established, the record speaks of it.
+\* The last grantee had every acknowledged write when it was elected, and no write has been
+\* acknowledged since. Once its epoch is established, the sync record applies instead.
 HaveLastGrantee(nodes) ==
     /\ rec.epoch < lastEpoch /\ grantee.holder \in nodes
     /\ Same(report[grantee.holder].life, grantee.life) \/ ~GranteeLives
@@ -268,34 +271,37 @@ Grant(n) ==
     /\ UNCHANGED <<rec, wal, life, promised, server, left, renewal, frozen, ghosts, void, late>>
 
 -----------------------------------------------------------------------------
-(* Eager failover: an election while somebody holds the lease *)
+(* Eager failover: an election while a node still holds the lease *)
 
-\* At any moment, also when the holder is well: no clock has a say. Only the variant that judges by the
-\* record of this moment looks into the doubt.
+\* A suspicion can begin at any moment, even if the holder is healthy, so safety does not depend on a
+\* clock. Only the broken variant without JudgedNow reads the copy of the sync record that is stored
+\* here.
 Doubt ==
     /\ Eager /\ lease # None /\ ~IsDoubted /\ lastEpoch < MaxEpoch
     /\ rec.epoch = lease.epoch /\ rec.v # {}
     /\ UsualOnly => lease.lasts = Duration
     /\ lease' = [lease EXCEPT !.doubt = IF JudgedNow THEN [v |-> {}, q |-> 0] ELSE [v |-> rec.v, q |-> rec.q]]
-    /\ Says(<<"the lease of", lease.holder, "is doubted">>)
+    /\ Says(<<"the lease of", lease.holder, "is suspected">>)
     /\ UNCHANGED <<lastEpoch, grantee, rec, disks, server, time, ghosts, eager>>
 
-\* Promises name the renewals of their doubt: they count neither after the next one, nor in a vacancy.
+\* A promise carries the renewal count of its suspicion. It is void after the next renewal, and after
+\* the lease has ended.
 DropsPromises == report' = IF IsDoubted /\ Numbers THEN [n \in Nodes |-> None] ELSE report
 
 EndsDoubt ==
     /\ DropsPromises
     /\ void' = IF IsDoubted THEN void \cup Reporting ELSE void
 
-\* A renewal, where there is no time.
+\* A renewal in the untimed model.
 Return ==
     /\ ~Timed /\ IsDoubted
     /\ lease' = [lease EXCEPT !.doubt = None]
     /\ EndsDoubt
-    /\ Says(<<"a renewal of", lease.holder, "ends the doubt">>)
+    /\ Says(<<"a renewal of", lease.holder, "ends the suspicion">>)
     /\ UNCHANGED <<lastEpoch, grantee, rec, wal, life, promised, server, time, ghosts, late, overlap>>
 
-\* When the standby's own log shows that renewal: at any time after it, or never.
+\* A standby withdraws its promise once its own Raft log shows the renewal, which can be at any later
+\* time or never.
 TakeBack(n) ==
     /\ n \in void \/ (~Bound /\ IsDoubted /\ promised[n] > lastEpoch)
     /\ ~IsPrimary(n) /\ ~frozen[n]
@@ -317,7 +323,7 @@ RecordOf(n, epoch, set) ==
     [epoch |-> epoch, holder |-> n, life |-> life[n], v |-> InLives(set.s),
      q |-> Promised(set.s, set.k), revision |-> 1]
 
-\* The promotion writes a record of its own epoch. Whom its commits wait for is in force before.
+\* A promotion writes a WAL record of the new epoch. The synchronous set is in effect before that.
 Begin(n, epoch, set) ==
     /\ wal' = [wal EXCEPT ![n] = Append(@, epoch)]
     /\ server' = [server EXCEPT ![n] =
@@ -335,8 +341,9 @@ Promote(n) ==
                   ELSE <<n, "is promoted in epoch", lease.epoch, "and waits for", set.k, "of", set.s>>)
     /\ UNCHANGED <<lease, lastEpoch, grantee, life, promised, report, time, ghosts, eager>>
 
-\* In an established epoch. Without time, or until its deadline after a doubt, also an agent that has not
-\* heard that its lease is gone, as long as it has not promised a later epoch itself.
+\* Restarts the primary within an established epoch. An agent that has not learned of the loss of its
+\* lease can also do this, unless it has promised a later epoch: at any time in the untimed model, and
+\* until its deadline with eager failover.
 Restart(n) ==
     /\ rec.holder = n /\ life[n] = rec.life
     /\ \/ MayPromote(n) /\ lease.epoch = rec.epoch
@@ -347,7 +354,8 @@ Restart(n) ==
     /\ Says(<<n, "is restarted in place in epoch", rec.epoch>>)
     /\ UNCHANGED <<logged, life, promised, report, time, ghosts, eager>>
 
-\* Of these, in the lives that are meant, so many have all that was written before the set was in force.
+\* TRUE if k of the members, with the given incarnations, have all WAL that was written before the set
+\* took effect.
 AreConfirming(p, members, k) ==
     Cardinality({m \in members : Same(life[m[1]], m[2]) /\ Holds(m[1], p, server[p].since)}) >= k
 
@@ -368,38 +376,39 @@ EstablishAlone(p) ==
 IsWithin(set) ==
     rec.v = {} \/ (set.s \subseteq Members /\ set.k >= ReliedOn)
 
-\* What clients see from now on must not be lost either.
+\* Data that clients can read from now on must not be lost either, so it counts as acknowledged.
 Admit(p) ==
     /\ IsRecorded(p) /\ ~frozen[p] /\ ~server[p].open
     /\ server[p].sure /\ IsWithin(server[p].set)
     /\ rec.v # {} => AreConfirming(p, rec.v, ReliedOn)
     /\ server' = [server EXCEPT ![p].open = TRUE]
     /\ acked' = wal[p] /\ ackEpoch' = server[p].epoch
-    /\ Says(<<p, "lets clients in">>)
+    /\ Says(<<p, "accepts connections">>)
     /\ UNCHANGED <<logged, disks, time, eager>>
 
 -----------------------------------------------------------------------------
-(* Its standbys: whom PostgreSQL waits for, and what is recorded of it *)
+(* Synchronous standbys: the set in PostgreSQL, and the sync record in the Raft log *)
 
-\* Told to PostgreSQL. It takes effect in one process after the other.
+\* The agent configures a new set. PostgreSQL's processes apply it one at a time.
 ChangeSet(p) ==
     /\ IsRecorded(p) /\ ~frozen[p] /\ Cardinality(server[p].inForce) = 1
     /\ \E set \in SetsOf(p) \cup (IF rec.v = {} THEN {Nobody} ELSE {}) :
           /\ set # server[p].set
           /\ WithinRecord => IsWithin(set)
           /\ server' = [server EXCEPT ![p].set = set, ![p].inForce = @ \cup {set}, ![p].sure = FALSE]
-          /\ Says(<<p, "tells PostgreSQL to wait for", set.k, "of", set.s>>)
+          /\ Says(<<p, "configures PostgreSQL to wait for", set.k, "of", set.s>>)
     /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
-\* A new connection shows it, older walsenders have ended, the checkpointer has seen it. Whatever an
-\* older set let pass lies before the end of the WAL now.
+\* The set is in effect: a new connection shows it, older WAL senders have exited, and the checkpointer
+\* has read it. Every commit that an older set released is before the current end of WAL.
 SeeSetInForce(p) ==
     /\ IsPrimary(p) /\ ~server[p].sure /\ ~frozen[p]
     /\ server' = [server EXCEPT ![p].inForce = {server[p].set}, ![p].sure = TRUE, ![p].since = Len(wal[p])]
-    /\ Says(<<p, "has proven that no other set is in force">>)
+    /\ Says(<<p, "confirms that no other set is in effect">>)
     /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
-\* A command of the holder of a live lease; refused by a log that does not find the law kept.
+\* The lease holder changes the sync record. The state machine rejects a change that breaks the quorum
+\* intersection rule.
 Rewrite(p, members, q) ==
     LET law(v, promises) ==
         v = {} \/ server[p].set.s = {}
@@ -412,7 +421,8 @@ Rewrite(p, members, q) ==
        /\ rec' = [rec EXCEPT !.v = members, !.q = q, !.revision = @ + 1]
        /\ UNCHANGED <<lease, lastEpoch, grantee, disks, server, time, ghosts, eager>>
 
-\* More members, and as many promises more: whatever is enough now was enough before.
+\* Adds members and raises q by at least as many, so any promises that suffice now also sufficed
+\* before.
 Widen(p) ==
     /\ IsRecorded(p) /\ rec.v # {}
     /\ \E added \in SUBSET (Others(p) \ Members), k \in Counts :
@@ -420,9 +430,9 @@ Widen(p) ==
               fewest == Smaller(k, ReliedOn)
           IN /\ added # {} \/ fewest < ReliedOn
              /\ Rewrite(p, members, Promised(members, fewest))
-             /\ Says(<<p, "has it recorded that an election needs", Promised(members, fewest), "of", Members \cup added>>)
+             /\ Says(<<p, "records that an election needs", Promised(members, fewest), "of", Members \cup added>>)
 
-\* To exactly the set that is in force, when enough of it have all that is older.
+\* Narrows the sync record to the set in effect, once enough of its members have all earlier WAL.
 Narrow(p) ==
     /\ IsRecorded(p) /\ server[p].set.s # {}
     /\ Proof => server[p].sure
@@ -430,30 +440,31 @@ Narrow(p) ==
            k == server[p].set.k
        IN /\ Confirmation => AreConfirming(p, members, k)
           /\ Rewrite(p, members, Promised(members, k))
-          /\ Says(<<p, "has it recorded that an election needs", Promised(members, k), "of", server[p].set.s>>)
+          /\ Says(<<p, "records that an election needs", Promised(members, k), "of", server[p].set.s>>)
 
-\* The holder has everything itself. Only after this may PostgreSQL wait for nobody.
+\* Records that only the holder has every write. Only then may PostgreSQL commit without a synchronous
+\* standby.
 GoAlone(p) ==
     /\ ~Strict
     /\ Rewrite(p, {}, 0)
-    /\ Says(<<p, "has it recorded that only itself is electable">>)
+    /\ Says(<<p, "records that no other node is electable">>)
 
 -----------------------------------------------------------------------------
-(* What goes wrong with data directories *)
+(* Data directory faults *)
 
 Begins(n, content) ==
     /\ \A m \in Nodes : life[m] <= MaxLives
     /\ wal' = [wal EXCEPT ![n] = content]
     /\ life' = [life EXCEPT ![n] = 1 + CHOOSE last \in Lives :
           (\E m \in Nodes : life[m] = last) /\ \A m \in Nodes : life[m] <= last]
-    \* A proof holds for the lives of those who were listed then.
+    \* A confirmation of the set is valid only for the incarnations that its members had at the time.
     /\ server' = [m \in Nodes |->
           IF m = n THEN None
           ELSE IF IsPrimary(m) /\ n \in server[m].set.s /\ FreshProof
                THEN [server[m] EXCEPT !.sure = FALSE] ELSE server[m]]
     /\ UNCHANGED <<logged, promised, report, time, ghosts, eager>>
 
-\* Lost with all that was in it; somebody puts a copy of another node's in its place.
+\* The data directory is lost, and an operator replaces it with a copy from another node.
 Replace(n, source) ==
     /\ n # source
     /\ Begins(n, wal[source])
@@ -464,8 +475,8 @@ IsCounted(n) ==
     \/ n = rec.holder /\ Same(life[n], rec.life)
     \/ \E m \in rec.v : m[1] = n /\ Same(life[n], m[2])
 
-\* By the agent, towards a primary, when its promise does not count any more. A primary that never goes
-\* on alone may need this very node to establish its epoch.
+\* The agent rewinds a standby once its promise is no longer needed. In strict mode it may do so
+\* earlier, because the primary may need this standby to establish its epoch.
 Rewind(n, p) ==
     /\ ~IsPrimary(n) /\ IsPrimary(p) /\ promised[n] <= server[p].epoch /\ ~frozen[n]
     /\ ~IsPrefix(wal[n], wal[p])
@@ -475,8 +486,8 @@ Rewind(n, p) ==
     /\ IF IsCounted(n) THEN Reached(14, "a standby is rewound whose promise counts") ELSE TRUE
     /\ Says(<<n, "is rewound towards", p>>)
 
-\* Whoever starts it. With the fence in place that changes nothing. Without it a writable server of the
-\* past comes up, whose commits wait for __no_lease__, which nobody is.
+\* An operator or another program starts PostgreSQL. With the fence this changes nothing. Without it,
+\* an old primary becomes writable, and its commits wait for the nonexistent standby __no_lease__.
 StartByHand(n) ==
     /\ ~IsPrimary(n)
     /\ server' = IF Fence THEN server ELSE [server EXCEPT ![n] =
@@ -488,9 +499,9 @@ StartByHand(n) ==
     /\ UNCHANGED <<logged, disks, time, ghosts, eager>>
 
 -----------------------------------------------------------------------------
-(* Time: how a lease goes on, and how it ends *)
+(* Time: lease renewal and expiry *)
 
-\* Time does not go on past a deadline at which somebody acts for certain.
+\* Time cannot pass a deadline at which the guard or the agent is certain to kill the server.
 IsOverdue(n) == IsPrimary(n) /\ left[n] = 0 /\ (Guard \/ ~frozen[n])
 
 Tick ==
@@ -503,7 +514,8 @@ Tick ==
     /\ Says(<<"time passes">>)
     /\ UNCHANGED <<logged, disks, server, expiring, frozen, ghosts, void, late>>
 
-\* The clock is read before the command is sent. From then on the lease may end by the new count.
+\* The holder reads its clock before it sends the command. From then on the lease can expire after the
+\* new duration.
 SendRenewal(n, lasts) ==
     /\ Timed /\ renewal = None /\ HoldsLease(n) /\ ~frozen[n]
     /\ renewal' = [by |-> n, epoch |-> lease.epoch, lasts |-> lasts, age |-> 0, applied |-> FALSE]
@@ -528,7 +540,7 @@ ApplyRenewal ==
             /\ UNCHANGED <<lease, silence, expiring, report, void>>
     /\ UNCHANGED <<lastEpoch, grantee, rec, wal, life, promised, server, left, frozen, ghosts, late, overlap>>
 
-\* Only the answer extends anything: guard first, then the holder's own clock.
+\* Only the response extends the deadline: first the guard's, then the agent's own.
 AnswerRenewal ==
     /\ renewal # None /\ renewal.applied /\ ~frozen[renewal.by]
     /\ LET until == renewal.lasts - Margin + Lateness - renewal.age
@@ -543,7 +555,7 @@ LoseAnswer ==
     /\ Says(<<renewal.by, "never hears of its renewal">>)
     /\ UNCHANGED <<logged, disks, server, left, silence, expiring, frozen, ghosts, eager>>
 
-\* A grant that was never renewed is worth nothing, and need not be waited for.
+\* A grant that was never renewed does not allow a promotion, so it can be expired immediately.
 ProposeExpiry ==
     /\ Timed /\ lease # None /\ ~expiring /\ lastEpoch < MaxEpoch
     /\ silence >= lease.lasts \/ ~lease.renewed
@@ -560,7 +572,7 @@ Expire ==
     /\ IF IsDoubted THEN Reached(20, "a doubted lease runs out") ELSE TRUE
     /\ UNCHANGED <<lastEpoch, grantee, rec, wal, life, promised, server, left, renewal, frozen, ghosts, eager>>
 
-\* By a holder whose server has ended; no renewal of it can count after that.
+\* The holder releases the lease after its server has stopped. Its renewal in flight no longer counts.
 Release(n) ==
     /\ Timed /\ HoldsLease(n) /\ ~IsPrimary(n) /\ ~frozen[n] /\ lastEpoch < MaxEpoch
     /\ lease' = None /\ expiring' = FALSE /\ silence' = 0
@@ -570,7 +582,7 @@ Release(n) ==
     /\ DropsPromises
     /\ UNCHANGED <<lastEpoch, grantee, rec, wal, life, promised, server, frozen, ghosts, eager>>
 
-\* The agent's process alone: server and guard go on.
+\* Only the agent's process freezes. The server and the guard keep running.
 Freeze(n) ==
     /\ ~frozen[n] /\ Cardinality({m \in Nodes : frozen[m]}) < MaxFrozen
     /\ frozen' = [frozen EXCEPT ![n] = TRUE]
@@ -580,13 +592,13 @@ Freeze(n) ==
 Thaw(n) ==
     /\ frozen[n]
     /\ frozen' = [frozen EXCEPT ![n] = FALSE]
-    /\ Says(<<"the agent of", n, "goes on">>)
+    /\ Says(<<"the agent of", n, "resumes">>)
     /\ UNCHANGED <<logged, disks, server, left, silence, renewal, expiring, ghosts, eager>>
 
 -----------------------------------------------------------------------------
-(* All of it *)
+(* The specification *)
 
-\* A cluster in its first epoch, which is established with all standbys.
+\* The cluster starts in its first epoch, which is established with all standbys.
 Init ==
     \E k \in Counts :
         LET set == [s |-> Others(First), k |-> k]
@@ -625,11 +637,11 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* The other nodes are alike.
+\* The nodes other than First are interchangeable.
 Symmetry == Permutations(Others(First))
 
 -----------------------------------------------------------------------------
-(* What must hold *)
+(* Invariants *)
 
 TypesFit ==
     /\ lastEpoch \in Epochs /\ rec.epoch \in 1..lastEpoch
@@ -639,20 +651,21 @@ TypesFit ==
     /\ rec.q = 0 <=> rec.v = {}
     /\ \A p \in Nodes : IsPrimary(p) => server[p].set \in server[p].inForce
 
-\* S1. Rests on time, so it is asked only where there is time.
+\* S1. This invariant depends on time, so it is checked only in timed models.
 AtMostOneWritable == \A p, o \in Nodes : IsPrimary(p) /\ IsPrimary(o) => p = o
 
-\* What S1 says with eager failover: this, which needs no time,
+\* With eager failover, S1 has two parts. The first does not depend on time.
 AtMostOneAcknowledging == \A p, o \in Nodes : CouldAcknowledge(p) /\ CouldAcknowledge(o) => p = o
 
-\* and this: two are writable for no longer than a usual lease after the grant that ended a doubted one.
+\* The second part: two servers are writable for at most one normal lease duration after a grant has
+\* replaced a suspected holder.
 OthersEndInTime == overlap = Duration => AtMostOneWritable
 
-\* S2: what was acknowledged is in every primary of the same epoch or a later one.
+\* S2. Every primary of the same or a later epoch has all acknowledged writes.
 NoAcknowledgedWriteIsLost ==
     \A p \in Nodes : IsPrimary(p) /\ server[p].epoch >= ackEpoch => IsPrefix(acked, wal[p])
 
-\* Stronger than "has not acknowledged": it could not, whatever were written.
+\* An old primary could not acknowledge any write, which is stronger than not having done so.
 NoAcknowledgementAfterALaterEpoch ==
     \A p \in Nodes : IsPrimary(p) /\ server[p].epoch < ackEpoch => ~CouldAcknowledge(p)
 
@@ -662,19 +675,21 @@ OneHolderPerEpoch ==
         /\ IsPrimary(p) /\ IsPrimary(o) /\ server[p].epoch = server[o].epoch => p = o
         /\ IsPrimary(p) /\ lease # None /\ lease.epoch = server[p].epoch => lease.holder = p
 
-\* So many that nothing more can be acknowledged in the established epoch. What a later grant that
-\* rests on the last grantee alone needs besides, is LastGranteeHoldsEverything.
+\* Enough nodes have promised that no further write can be acknowledged in the established epoch. A
+\* later grant that relies only on the last grantee also needs LastGranteeHoldsEverything.
 PromotedOnlyWithEnoughPromises ==
     \A p \in Nodes : IsPrimary(p) /\ server[p].epoch > rec.epoch =>
         \/ promised[rec.holder] > rec.epoch
         \/ /\ rec.v # {}
            /\ Cardinality({n \in Members : promised[n] > rec.epoch}) >= rec.q
 
-\* Why its word alone is enough, as long as its epoch is not established and its directory is the same.
+\* The promise of the last grantee suffices while its epoch is not established and its incarnation is
+\* unchanged.
 LastGranteeHoldsEverything ==
     rec.epoch < lastEpoch /\ life[grantee.holder] = grantee.life => IsPrefix(acked, wal[grantee.holder])
 
-\* The law, k + q > |S union V|, for every mixture of sets that may be in force.
+\* The quorum intersection rule, k + q > |S union V|, holds for every mixture of the sets that may be
+\* in effect.
 AcknowledgedSetsIntersect ==
     \A p \in Nodes : IsRecorded(p) /\ rec.v # {} =>
         LET able == {set \in server[p].inForce : set.k <= Cardinality(set.s)}
@@ -682,9 +697,9 @@ AcknowledgedSetsIntersect ==
             \A set \in able :
                 set.k + rec.q > Cardinality(UNION {any.s : any \in able} \cup Members)
 
-\* For stories in which no lease runs out (an action constraint).
+\* An action constraint for scenarios in which no lease expires.
 NoLeaseEnds == lease' # None
 
-\* S3, of the log's steps.
+\* S3, as a property of the Raft log's transitions.
 EpochsGrow == [][lastEpoch' >= lastEpoch /\ rec'.epoch >= rec.epoch /\ ackEpoch' >= ackEpoch]_View
 =============================================================================

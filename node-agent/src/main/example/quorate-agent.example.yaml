@@ -1,137 +1,149 @@
-# Configuration of quorate-agent: every setting, with its unit, its default and the reason for it.
+# Example configuration file for quorate-agent. It lists every setting with its unit and its default.
 #
-# Lines that begin with "#" and no blank show a setting that most nodes leave to its default. Unknown keys, keys that stand twice
-# and unsafe combinations are refused: quorate-agent check --config FILE tells what is wrong and prints what is in force.
+# A line that begins with "#" and no space shows a setting that most nodes leave at its default. Unknown keys, duplicate
+# keys and unsafe combinations are rejected. Run "quorate-agent check --config FILE" to validate the file and print the
+# effective values.
 #
-# Any setting outside peers may be overridden by an environment variable: QUORATE_ and its path in capitals, with _ for dots
-# (QUORATE_LEASE_DURATION=10s, QUORATE_POSTGRES_LISTEN=127.0.0.1:5433). QUORATE_PEERS holds the whole list as YAML. An unknown
-# variable that begins with QUORATE_ is refused, except QUORATE_CONFIG (this file's path), QUORATE_AGENT_JAVA_OPTS (options of
-# the JVM), QUORATE_AGENT_LOG_LEVEL (DEBUG, INFO, WARN or ERROR) and QUORATE_AGENT_SOCKET_LINK_DIRECTORY (where a link to
-# PostgreSQL's socket is kept).
+# An environment variable can override any setting outside peers. Its name is QUORATE_ followed by the setting's path in
+# capitals, with underscores for dots (QUORATE_LEASE_DURATION=10s, QUORATE_POSTGRES_LISTEN=127.0.0.1:5433).
+# QUORATE_PEERS holds the whole list of peers as YAML. Any other variable that begins with QUORATE_ is rejected, except
+# QUORATE_CONFIG (the path of this file), QUORATE_AGENT_JAVA_OPTS (JVM options), QUORATE_AGENT_LOG_LEVEL (DEBUG, INFO,
+# WARN or ERROR) and QUORATE_AGENT_SOCKET_LINK_DIRECTORY (the directory for a link to PostgreSQL's socket).
 #
-# Durations are written 500ms, 6s, 2min or 1h; sizes 512kB, 64MB or 1GB; addresses host:port, with IPv6 as [::1]:7400.
+# Write durations as 500ms, 6s, 2min or 1h, sizes as 512kB, 64MB or 1GB, and addresses as host:port (IPv6: [::1]:7400).
 
-# Name of the cluster, the same on every node. The Raft group's id derives from it: agents of different clusters never mix.
+# The cluster name, which must be the same on every node. The Raft group ID is derived from it, so agents of different
+# clusters cannot join each other.
 # Unit: name (a-z, 0-9, -; a letter first; at most 30). Default: none, required.
 cluster: demo
 
-# Name of this node; one of the names in peers. Standbys identify themselves to the primary with it.
+# The name of this node, which must be one of the names in peers. A standby identifies itself to the primary by it.
 # Unit: name. Default: none, required.
 node: node-a
 
-# Does this node run a PostgreSQL? A witness only votes; it lets two nodes with data fail over.
+# A data node runs PostgreSQL. A witness only votes, which allows a cluster with two data nodes to fail over.
 # Unit: data or witness. Default: data.
 kind: data
 
-# What must survive a restart and belongs to no other directory: the marker "initialised", the managed configuration of PostgreSQL.
-# Keep it apart from the volumes of the log and of the data: the marker is what tells that one of them was lost.
+# The directory for the agent's state files, such as the "initialised" marker and the managed PostgreSQL configuration.
+# Keep it on another volume than the Raft log and the data directory: the agent detects the loss of either by the
+# marker.
 # Unit: absolute path of at most 70 bytes (a Unix socket lies below it). Default: none, required.
 state_directory: /var/lib/quorate/state
 
-# The replicated log. A node that loses it comes back as a new member. May be a small volume of its own, never in postgres.data.
+# The directory of the Raft log. A node that loses it rejoins as a new member. It can be on a small volume of its own,
+# and must not be inside postgres.data.
 # Unit: absolute path. Default: raft below state_directory.
 #raft_directory: /var/lib/quorate/raft
 
-# The passwords and the authority for TLS, the same on every node: quorate-agent secrets makes them once, and whoever can read them can do
-# everything.
+# The directory with the passwords and the TLS certificate authority, which are the same on every node. Create them once
+# with "quorate-agent secrets". Read access to this directory gives full control of the cluster.
 # Unit: absolute path. Default: secrets below state_directory.
 #secrets_directory: /etc/quorate/secrets
 
-# The deadline that the guard reads. Memory (tmpfs, such as /run) is recommended: a slow disk must not delay it.
+# The directory for the lease deadline that the guard reads. Use a tmpfs such as /run, so that a slow disk cannot delay
+# it.
 # Unit: absolute path. Default: lease below state_directory.
 #lease_directory: /run/quorate/lease
 
-# Every voter of the cluster, this node included, the same on every node; an odd number. Read when the cluster is founded: later
-# the recorded topology counts.
+# All voters of the cluster, including this node. The list must be the same on every node, and have an odd number of
+# entries. It is used to create the cluster; afterwards the topology in the Raft log applies.
 peers:
   # Unit: name. Default: none, required.
   - name: node-a
-    # Where the other agents reach this one's Raft server.
+    # The address at which other agents connect to this node's Raft server.
     # Unit: host:port. Default: none, required.
     raft: 127.0.0.1:7400
-    # Where agents and clusterctl reach its API.
+    # The address at which other agents and clusterctl connect to this node's API.
     # Unit: host:port. Default: none, required.
     api: 127.0.0.1:7401
-    # Where standbys and clients reach its PostgreSQL; left out for a witness.
+    # The address at which standbys and clients connect to PostgreSQL. Omit it for a witness.
     # Unit: host:port. Default: none, which makes it a witness.
     postgres: 127.0.0.1:5432
-    # Among standbys that hold equally much the higher one is promoted; 0 is never promoted.
+    # Among standbys with the same WAL position, the one with the highest priority is promoted. A node with priority 0
+    # is never promoted.
     # Unit: whole number, 0 to 100. Default: 50.
     priority: 50
   - {name: node-b, raft: "127.0.0.2:7400", api: "127.0.0.2:7401", postgres: "127.0.0.2:5432"}
   - {name: node-c, raft: "127.0.0.3:7400", api: "127.0.0.3:7401", postgres: "127.0.0.3:5432"}
 
-# What this agent itself listens on, when that differs from what its peers dial (containers, address translation).
+# The addresses on which this agent listens, if they differ from those in peers, as with containers or NAT.
 listen:
   # Unit: host:port. Default: raft of this node's entry in peers.
   #raft: 0.0.0.0:7400
   # Unit: host:port. Default: api of this node's entry in peers.
   #api: 0.0.0.0:7401
-  # Health checks for load balancers, with the paths and codes of Patroni's, status as JSON, and /metrics for Prometheus. Nothing can be
-  # changed there, and nobody is asked for a password: who reaches it sees names, addresses and WAL positions. Each agent on a machine
-  # needs a port of its own; 8008 is the usual one.
+  # The HTTP port serves Patroni-compatible health checks for load balancers, the status as JSON, and /metrics for
+  # Prometheus. It is read-only and has no authentication: any client that reaches it can see node names, addresses and
+  # WAL positions. Each agent on a host needs its own port; the usual one is 8008.
   # Unit: host:port. Default: none, no HTTP.
   #http: 0.0.0.0:8008
-  # For scripts that ask by nc: whoever connects is told "MASTER", "STANDBY" or "OFFLINE". Nobody is asked for a password.
+  # A plain TCP port for scripts that use nc. It answers "MASTER", "STANDBY" or "OFFLINE", without authentication.
   # Unit: host:port. Default: none, no such port.
   #role: 0.0.0.0:8009
 
-# A program of yours that hears of this node's role. Nothing waits for it, so it is no fence.
+# A program that the agent runs when this node's role changes. Failover does not wait for it, so do not use it for
+# fencing.
 hooks:
-  # Called without a shell, as the agent's user, with: role (primary, standby or none), role before, cluster, node, epoch.
+  # The program runs as the agent's user, without a shell. Its arguments are the new role (primary, standby or none),
+  # the previous role, the cluster name, the node name and the epoch.
   # Unit: absolute path. Default: none, no program is called.
   #on_role_change: /etc/quorate/on-role-change
-  # After this a call is killed with its children, but for those that have detached themselves.
+  # After this time the program and its child processes are killed, except those that have detached themselves.
   # Unit: duration (ms, s, min, h). Default: 10s.
   timeout: 10s
 
-# How agents talk. With an authority in secrets_directory they speak TLS, and both sides show who they are. Without one they listen on loopback
-# only, because whoever reaches the ports can promote. "plaintext" does without in any case: only for a network that nobody but the nodes can reach.
+# If secrets_directory has a certificate authority, the agents use mutual TLS. Without one they listen only on loopback,
+# because any client that reaches the ports could promote a node. "plaintext" turns TLS off in either case; use it only
+# on a network that only the nodes can reach.
 # Unit: plaintext. Default: TLS where secrets_directory has an authority, else plaintext on loopback only.
 #transport: plaintext
 
-# This node's PostgreSQL; left out for a witness.
+# The PostgreSQL server of this node. Omit this section for a witness.
 postgres:
-  # The data directory. Missing or empty: the agent fills it (initdb on one node, a clone on the others).
+  # The data directory. If it is missing or empty, the agent runs initdb on one node and clones the primary on the
+  # others.
   # Unit: absolute path. Default: none, required unless kind is witness.
   data: /var/lib/quorate/data
 
-  # Directory of postgres, pg_ctl, initdb, pg_basebackup, pg_rewind and pg_controldata; pg_waldump may be missing.
+  # The directory with postgres, pg_ctl, initdb, pg_basebackup, pg_rewind and pg_controldata. pg_waldump is optional.
   # Unit: absolute path. Default: found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest).
   #binaries: /usr/lib/postgresql/15/bin
 
-  # What PostgreSQL listens on, besides a private socket.
+  # The address on which PostgreSQL listens, in addition to a private Unix socket.
   # Unit: host:port. Default: postgres of this node's entry in peers.
   #listen: 0.0.0.0:5432
 
-  # Your own settings of PostgreSQL. They are read first; what the agent needs is set after them. Outside the data directory,
-  # because a clone replaces what lies inside.
+  # A file with your own PostgreSQL parameters. It is read first, so the parameters that Quorate manages override it. It
+  # must be outside the data directory, because a clone replaces that directory.
   # Unit: absolute path. Default: postgresql.user.conf below state_directory.
   #config: /etc/quorate/postgresql.conf
 
-  # Your own lines of pg_hba.conf. They are read after the agent's.
+  # A file with your own pg_hba.conf rules. They follow the agent's rules.
   # Unit: absolute path. Default: pg_hba.user.conf below state_directory.
   #hba: /etc/quorate/pg_hba.conf
 
-  # Superuser that the agent works as, over the private socket.
+  # The superuser as which the agent connects over the private Unix socket.
   # Unit: name. Default: postgres.
   superuser: postgres
 
-  # Role that is made for applications, with the password of application.password.
+  # The role that is created for applications, with the password from the file application.password.
   # Unit: name. Default: app.
   application_role: app
 
-  # Database that is made for applications, owned by that role.
+  # The database that is created for applications. The application role owns it.
   # Unit: name. Default: app.
   application_database: app
 
-  # May data that were there before this node's first start become the cluster's? If not, they are left alone, with the server that runs there.
-  # quorate-agent adopt-check tells beforehand what would change.
+  # Whether the cluster may adopt a data directory that existed before this node's first start. If false, the agent does
+  # not touch that directory or a server that runs in it. Run "quorate-agent adopt-check" first to see what adoption
+  # changes.
   # Unit: true or false. Default: false.
   adopt: false
 
-  # WAL that only this node had is copied before a rewind discards it. The copies take at most this much; beyond it the oldest go. What
-  # alone is more is not rewound: a clone follows, which keeps the whole data directory.
+  # The disk space for copies of divergent WAL, which the agent saves before a rewind discards it. The oldest copies are
+  # deleted when the quota is exceeded. If one node's divergent WAL alone exceeds it, the node is cloned instead of
+  # rewound, and its old data directory is retained.
   # Unit: size (kB, MB, GB, TB). Default: 16GB.
   divergent_wal_quota: 16GB
 
@@ -145,42 +157,50 @@ postgres:
   # Unit: duration (ms, s, min, h). Default: 5min.
   overload_timeout: 5min
 
-# The right to be primary. The holder stops writing at duration minus margin after the last renewal that a majority logged.
+# Only the holder of the lease may be primary. It stops accepting writes at duration minus margin after the last renewal
+# that a majority of the voters has committed.
 lease:
-  # After a primary's host is lost, writes resume about this much later. Shorter: faster, and less patient with slow disks.
+  # After the primary's host is lost, writes resume after about this time. A shorter lease makes failover faster, but
+  # tolerates less delay from slow disks.
   # Unit: duration (ms, s, min, h). Default: 6s.
   duration: 6s
-  # How long before the end of its lease the holder stops writing. It pays for clocks that run apart (0.1 %) and for the time that the
-  # guard needs to end PostgreSQL: at least 500ms + 2 x 0.1 % of the duration. A node whose guard needs longer keeps more.
+  # How long before the end of the lease the holder stops accepting writes. The margin covers clock drift (0.1 %) and
+  # the time that the guard needs to kill PostgreSQL. It must be at least 500ms + 2 x 0.1 % of the duration. A node with
+  # a slower guard uses a larger margin.
   # Unit: duration (ms, s, min, h). Default: 1s.
   margin: 1s
-  # At least three renewals fit into a lease, and a Raft election after a missed one.
+  # The time between lease renewals. The lease must be long enough for three renewals, and for a Raft election after a
+  # missed renewal.
   # Unit: duration (ms, s, min, h). Default: 1s.
   renewal_interval: 1s
-  # How long this node's guard is taken to need at least to end PostgreSQL. The agent tries it on its machine; a node that is slower
-  # than its margin pays for stops that much earlier, and is not promoted if too little is left of the lease. This node's own, not recorded.
+  # The minimum time that is assumed for this node's guard to kill PostgreSQL. The agent also measures that time. If the
+  # margin does not cover it, the node stops accepting writes earlier, and it is not promoted if too little of the lease
+  # remains. This setting applies only to this node.
   # Unit: duration (ms, s, min, h). Default: 500ms.
   guard_stop_time_floor: 500ms
 
-# What an acknowledged write has reached. quorum: so many standbys that no automatic action loses it; a primary without standbys
-# goes on when the cluster has recorded that it alone is electable. strict: as quorum, and without enough standbys nothing is
-# acknowledged. async: the primary's disk; a failover may lose what no standby had received.
+# The durability of an acknowledged write.
+# quorum: the write is on enough standbys that no automatic action can lose it. A primary without standbys continues
+# once the cluster has recorded that no other node can be promoted.
+# strict: like quorum, but commits wait while there are too few standbys.
+# async: the write is on the primary's disk. A failover can lose writes that no standby has received.
 # Unit: quorum, strict or async. Default: quorum.
 durability: quorum
 
-# How many standbys have to acknowledge a write. With n, the primary and n - 1 standbys may be lost at the same instant. Fewer where
-# there are fewer standbys, but never with durability strict; of no effect with async.
+# The number of standbys that must confirm each write. With n, the primary and n - 1 standbys can be lost at the same
+# time. If fewer standbys are available, quorum lowers the number and strict does not. It has no effect with async.
 # Unit: whole number, 1 to 6. Default: 1.
 acknowledgements: 1
 
-# How much WAL an automatic failover may give up with durability async, as far as it is known. A standby that lacks more is not
-# promoted.
+# With durability async, the most WAL that an automatic failover may lose, as far as the cluster knows. A standby that
+# is further behind is not promoted.
 # Unit: size (kB, MB, GB, TB). Default: 16MB.
 max_lag_on_failover: 16MB
 
-# Replace a primary whose host is lost or cut off after a silence of 1 s, without waiting for its lease to run out. Nothing acknowledged
-# is lost. But until its lease would have ended the old primary may answer reads that are out of date, and take writes that are never
-# acknowledged. Not with durability async. It counts when the cluster is founded, and cannot be changed afterwards.
+# Replace a primary that has been unreachable for 1 s, without waiting for its lease to expire. No acknowledged write is
+# lost. However, until its lease would have expired, the old primary can return stale reads and accept writes that are
+# never acknowledged. Eager failover cannot be combined with durability async, and cannot be changed after the cluster
+# is created.
 # Unit: true or false. Default: false.
 eager_failover: false
 
@@ -199,10 +219,10 @@ primary_crash:
   # Unit: duration (ms, s, min, h). Default: 2min.
   min_failover_interval: 2min
 
-# The replicated log.
+# Settings of the Raft log.
 raft:
-  # Followers elect a new Raft leader after a silence between min and max. An election must end within 3 s, which the lease
-  # counts on: at most 1200ms.
+  # A Raft follower starts an election if it has not heard from the leader for a random time between min and max. The
+  # lease requires that an election ends within 3 s, so max is at most 1200ms.
   # Unit: duration (ms, s, min, h). Default: 700ms.
   election_timeout_min: 700ms
   # Unit: duration (ms, s, min, h). Default: 1200ms.
@@ -212,6 +232,6 @@ raft:
   # Unit: size (kB, MB, GB, TB). Default: 64MB.
   min_free_space: 64MB
 
-# How often agents tell each other role, position and health.
+# How often agents send each other their role, WAL position and health.
 # Unit: duration (ms, s, min, h). Default: 500ms.
 status_interval: 500ms
