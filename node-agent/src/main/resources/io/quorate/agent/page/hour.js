@@ -16,13 +16,13 @@ function picture(kind, hour, label, ...paths) {
 function figure(hour, title, values, words, least) {
   const most = Math.max(-1, ...values);
   const top = Math.max(most, least);
-  const worst = most < 0 ? 'not known' : `worst ${words(most)}`;
+  const worst = most < 0 ? 'unknown' : `maximum ${words(most)}`;
   const d = bars(hour, values, value => value < 0 ? 0 : Math.max(3, 100 * value / top));
   return element('figure', row(title, element('small', worst)), picture('svg', hour, `${title}: ${worst}`, element('path', {d})));
 }
 
 function strip(hour) {
-  const phases = [['good', 'yes'], ['warn', 'paused'], ['unknown', 'not known'], ['bad', 'no']];
+  const phases = [['good', 'yes'], ['warn', 'paused'], ['unknown', 'unknown'], ['bad', 'no']];
   const seen = phases.filter((phase, number) => hour.writes.includes(number));
   const paths = phases.map(([tone], number) => element(`path.${tone}`, {d: bars(hour, hour.writes, phase => phase === number ? 100 : 0)}));
   return element('figure',
@@ -35,8 +35,8 @@ function lastHour(hour, now) {
     element('h2', 'The last hour'),
     strip(hour),
     figure(hour, 'Lag of the slowest standby', hour.lag_bytes, bytes, 1 << 20),
-    figure(hour, 'Round trip of renewals', hour.renewal_ms, millis, 100),
-    figure(hour, `Pauses of the agent of ${now.node}`, hour.pause_ms, millis, 500),
+    figure(hour, 'Lease renewal time', hour.renewal_ms, millis, 100),
+    figure(hour, `Agent pauses on ${now.node}`, hour.pause_ms, millis, 500),
     row(element('small', ago(width(hour) * hour.step_ms)), element('small', 'now')),
   ];
 }

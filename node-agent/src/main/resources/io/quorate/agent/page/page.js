@@ -99,8 +99,8 @@ function drawVerdict() {
   byId('verdict').className = tone;
   show(byId('verdict'), isStale() ? silence(now, age(), failure !== '') : verdict(now, uptime()));
   document.title = `${{good: '✓', warn: '!', bad: '✗', unknown: '?'}[tone]} ${document.querySelector('h1').textContent} · ${now?.cluster ?? 'Quorate'}`;
-  show(byId('footer'), now && `Quorate ${now.version} · coordinator ${now.coordinator ?? 'not known'} · Nothing can be changed here.`,
-    failure && element('p', `The last question failed: ${failure}`));
+  show(byId('footer'), now && `Quorate ${now.version} · coordinator ${now.coordinator ?? 'unknown'} · This page is read-only.`,
+    failure && element('p', `The last request failed: ${failure}`));
 }
 
 function drawLease() {

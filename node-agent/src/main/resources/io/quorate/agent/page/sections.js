@@ -2,7 +2,7 @@
 
 const hasPage = (node, now) => node.name !== now.node && /^http:\/\//.test(node.page ?? '');
 const harmful = now => gathered(now.problems).filter(problem => problem.tone !== 'good');
-const heading = (title, now) => element('h2', title, !now.in_touch && `, as far as ${now.node} knows`);
+const heading = (title, now) => element('h2', title, !now.in_touch && ` (as last seen by ${now.node})`);
 
 function toneOf(now) {
   return {yes: harmful(now).length ? 'warn' : 'good', no: 'bad', not_known: 'unknown'}[now.writes];
@@ -10,7 +10,7 @@ function toneOf(now) {
 
 function otherPages(now) {
   const links = now.nodes.filter(node => hasPage(node, now)).map(node => element('a', {href: node.page}, node.name));
-  return links.length > 0 && element('p', 'Ask another node:', links);
+  return links.length > 0 && element('p', 'Try another node:', links);
 }
 
 // An age where this agent saw it happen, else what the clock of the deciding node said.
@@ -51,12 +51,12 @@ function verdict(now, uptime) {
 
 // A page that was out of sight has not asked, and has no failure to tell.
 function silence(now, ms, hasFailed) {
-  if (!hasFailed) return element('h1', 'Asking the agent …');
-  if (!now) return [element('h1', 'No answer from the agent'), element('p', 'This page goes on asking.')];
+  if (!hasFailed) return element('h1', 'Connecting to the agent …');
+  if (!now) return [element('h1', 'No response from the agent'), element('p', 'This page keeps retrying.')];
   return [
     element('small', now.cluster),
-    element('h1', `No answer from ${now.node}`),
-    element('p', `Its agent, its host or your network is down. What stands below is ${span(ms)} old. This page goes on asking.`),
+    element('h1', `No response from ${now.node}`),
+    element('p', `The agent, its host or your network is down. The information below is ${span(ms)} old. This page keeps retrying.`),
     otherPages(now),
   ];
 }
@@ -93,7 +93,7 @@ function nodes(now) {
 
 // The bar and the time that is left are drawn by the page's tick.
 function lease(now) {
-  const held = now.lease ? `${now.lease.holder}, epoch ${now.lease.epoch}` : 'Nobody holds it';
+  const held = now.lease ? `${now.lease.holder}, epoch ${now.lease.epoch}` : 'No lease holder';
   const commits = now.commits.tone === 'good' ? now.commits.words : toned(now.commits.tone, now.commits.words);
   return [
     heading('Lease', now),
@@ -107,9 +107,9 @@ function lease(now) {
 function leaseLeft(now, age, isStale) {
   if (!now.lease) return [0, 'bad', ''];
   const remaining = now.lease.remaining_ms;
-  if (isStale || (remaining === undefined && !now.paused)) return [0, 'unknown', 'time left not known'];
+  if (isStale || (remaining === undefined && !now.paused)) return [0, 'unknown', 'remaining time unknown'];
   if (remaining === undefined) return [1, 'warn', 'held without renewals while paused'];
-  if (remaining === 0) return [0, 'bad', 'has run out'];
+  if (remaining === 0) return [0, 'bad', 'expired'];
   const left = Math.max(0, remaining - age);
   return [left / now.lease.duration_ms, remaining < now.lease.duration_ms / 3 ? 'warn' : 'good', `${(left / 1000).toFixed(1)} s left`];
 }
@@ -121,10 +121,10 @@ function backups(now) {
     heading('Backups', now),
     known.alarms.map(alarm => element('p', toned('bad', alarm.replace('_', ' ')))),
     known.wanted
-      ? [row('Last proved backup', age(known.proof_age_ms, 'none')), row('Last backup', age(known.backup_age_ms, 'none known'))]
-      : element('p', 'Quorate makes none here. ', element('code', 'clusterctl backup setup'), ' turns them on.'),
+      ? [row('Last verified backup', age(known.proof_age_ms, 'none')), row('Last backup', age(known.backup_age_ms, 'none known'))]
+      : element('p', 'Backups are not configured. ', element('code', 'clusterctl backup setup'), ' enables them.'),
     known.dump_age_ms !== undefined && row('Last dump', age(known.dump_age_ms)),
-    known.archive_lag_bytes !== undefined && row('WAL not in the archive yet', bytes(known.archive_lag_bytes)),
+    known.archive_lag_bytes !== undefined && row('WAL not yet archived', bytes(known.archive_lag_bytes)),
     known.work.map(work => element('p', element('small', work))),
   ];
 }
@@ -132,7 +132,7 @@ function backups(now) {
 function restart(now) {
   const waiting = now.nodes.filter(node => node.restart_for);
   return waiting.length > 0 && [
-    element('h2', 'Settings that wait for a restart'),
+    element('h2', 'Parameters pending a restart'),
     waiting.map(node => element('p', element('b', node.name), ' ', element('code', node.restart_for.join(', ')))),
     command('clusterctl restart --pending'),
   ];
@@ -145,19 +145,19 @@ function epochs(now, uptime) {
     element('p', epoch.reason),
     element('p', toned(...loss(epoch))),
     epoch.replaced_by !== undefined
-      && element('p', toned('warn', `Later the data were replaced at the request of ${epoch.replaced_by}`)));
+      && element('p', toned('warn', `The data was later replaced at the request of ${epoch.replaced_by}`)));
   return now.epochs.length > 0 && [heading('Epochs', now), element('ol', now.epochs.map(item))];
 }
 
 function event(told, uptime) {
   return element('details', {'data-number': told.number},
     element('summary.row',
-      element('span', element('b', `${told.node}:`), ` ${told.what}`, told.requested_by && `, asked by ${told.requested_by}`),
+      element('span', element('b', `${told.node}:`), ` ${told.what}`, told.requested_by && `, requested by ${told.requested_by}`),
       when(told, told.node, uptime)),
     element('div',
       element('p', told.rule ? [element('b', `Rule ${told.rule}`), told.rule_says && `: ${told.rule_says}`]
-        : told.requested_by ? 'No rule: somebody asked for it.' : 'No rule: the agent tells what has happened.'),
+        : told.requested_by ? 'An operator requested this action.' : 'The agent reported this event; no rule was involved.'),
       told.facts.length > 0 && element('ul', told.facts.map(fact => element('li', fact))),
-      element('small', `Event ${told.number}, epoch ${told.epoch}. The clock of ${told.node} said ${stamp(told.told_at_ms)}.`),
-      told.is_cut && command(`clusterctl explain ${told.number}`, 'has the whole text')));
+      element('small', `Event ${told.number}, epoch ${told.epoch}. Recorded at ${stamp(told.told_at_ms)} by the clock of ${told.node}.`),
+      told.is_cut && command(`clusterctl explain ${told.number}`, 'shows the full text')));
 }

@@ -27,8 +27,8 @@ function loss(epoch) {
   return {
     first: ['plain', ''],
     nothing: ['good', 'No acknowledged write was lost'],
-    unacknowledged: ['good', `No acknowledged write was lost (${bytes(epoch.lost_bytes)} of other WAL given up)`],
-    not_known: ['warn', 'Whether writes were lost is not known'],
-    writes: ['bad', `At least ${bytes(epoch.lost_bytes)} of WAL were lost`],
+    unacknowledged: ['good', `No acknowledged write was lost (${bytes(epoch.lost_bytes)} of unacknowledged WAL discarded)`],
+    not_known: ['warn', 'Writes may have been lost'],
+    writes: ['bad', `At least ${bytes(epoch.lost_bytes)} of WAL was lost`],
   }[epoch.loss];
 }
