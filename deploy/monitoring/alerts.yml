@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: name this file under rule_files. They need no particular job or label of yours.
-# Each links to the manual as the package installs it; docs/alerts.md tells how to link to a copy of your own.
+# Alert rules for Prometheus: list this file under rule_files. The rules do not depend on a job name or on custom labels.
+# Each rule links to the installed manual. See docs/alerts.md for how to link to another copy.
 groups:
   - name: quorate
     rules:
@@ -18,7 +18,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No agent of {{ $labels.cluster }} hears a majority"
+          summary: "No agent of {{ $labels.cluster }} can reach a majority"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenomajority
 
       - alert: QuorateClusterSilent
@@ -27,7 +27,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No agent of {{ $labels.cluster }} answers Prometheus"
+          summary: "No agent of {{ $labels.cluster }} responds to Prometheus"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quorateclustersilent
 
       - alert: QuorateNodeUnreachable
@@ -36,7 +36,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "A node of {{ $labels.cluster }} is gone, or does not report"
+          summary: "A node of {{ $labels.cluster }} is unreachable"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenodeunreachable
 
       - alert: QuorateTooFewCopies
@@ -45,7 +45,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Writes in {{ $labels.cluster }} are on fewer standbys than wanted"
+          summary: "Writes in {{ $labels.cluster }} are replicated to fewer standbys than configured"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratetoofewcopies
 
       - alert: QuorateWritesWait
@@ -54,7 +54,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No write is acknowledged in {{ $labels.cluster }}: too few standbys stream"
+          summary: "Commits in {{ $labels.cluster }} are waiting: too few standbys are streaming"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratewriteswait
 
       - alert: QuorateWritesRefused
@@ -80,7 +80,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The WAL archive of {{ $labels.cluster }} takes nothing from {{ $labels.node }}"
+          summary: "WAL archiving is failing on {{ $labels.node }} of {{ $labels.cluster }}"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratearchivestuck
 
       - alert: QuorateBackupUnusable
@@ -142,7 +142,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} lacks {{ $value | humanize1024 }}B of WAL"
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} is {{ $value | humanize1024 }}B behind the primary"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratestandbylags
 
       - alert: QuorateRenewalsSlow
@@ -160,7 +160,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} tells of a problem"
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} reports a problem"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenodehasproblems
 
       - alert: QuoratePaused
