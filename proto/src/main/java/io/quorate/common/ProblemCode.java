@@ -53,9 +53,9 @@ public enum ProblemCode {
             Harm.NO_PRIMARY,
             "the data is being detached from Quorate",
             Hint.of(
-                    "wait until PostgreSQL on NODE has stopped, or resume the cluster with 'clusterctl release"
+                    "wait until PostgreSQL on NODE has stopped, or resume the cluster with 'clusterctl detach"
                             + " --cancel'",
-                    "clusterctl release --cancel")),
+                    "clusterctl detach --cancel")),
     DETACHED(
             Harm.NO_PRIMARY,
             "the data has been detached from Quorate",
