@@ -1,8 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- The agent logs to stderr, because stdout is reserved for command output. QUORATE_AGENT_LOG_LEVEL sets the level of Quorate's own messages. -->
 <configuration>
-  <conversionRule conversionWord="priority" class="io.quorate.agent.JournalPriority" />
-  <conversionRule conversionWord="failure" class="io.quorate.agent.FailureWords" />
+  <conversionRule conversionWord="priority" class="io.quorate.agent.service.JournalPriority" />
+  <conversionRule conversionWord="failure" class="io.quorate.agent.service.FailureWords" />
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.api.ApiServer;
-import io.quorate.agent.identity.AccessFile;
-import io.quorate.agent.identity.Authority;
-import io.quorate.agent.identity.Caller;
-import io.quorate.agent.identity.Caller.Role;
-import io.quorate.agent.identity.NodeIdentity;
+import io.quorate.agent.pki.AccessFile;
+import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.Caller.Role;
+import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.client.Access;
 import io.quorate.client.ClusterClient;

@@ -1,17 +1,24 @@
 package io.quorate.agent;
 
-import io.quorate.agent.api.ListenException;
+import io.quorate.agent.bootstrap.FoundingProcess;
+import io.quorate.agent.bootstrap.FoundingResult;
+import io.quorate.agent.bootstrap.FoundingTiming;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
-import io.quorate.agent.founding.FoundingProcess;
-import io.quorate.agent.founding.FoundingResult;
-import io.quorate.agent.founding.FoundingTiming;
-import io.quorate.agent.identity.IdentityException;
-import io.quorate.agent.lifetime.ServiceNotices;
-import io.quorate.agent.lifetime.SocketLink;
-import io.quorate.agent.lifetime.StopOrder;
+import io.quorate.agent.health.RaftSpace;
+import io.quorate.agent.node.LocalServer;
+import io.quorate.agent.node.LocalServers;
+import io.quorate.agent.node.NodeEnd;
+import io.quorate.agent.node.ReleasedNode;
+import io.quorate.agent.os.scheduling.ProtectionMethod;
+import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.postgres.LocalSocket;
-import io.quorate.agent.scheduling.ProtectionMethod;
+import io.quorate.agent.rpc.ListenException;
+import io.quorate.agent.service.RunEnd;
+import io.quorate.agent.service.ServiceNotices;
+import io.quorate.agent.service.ShippedLibraries;
+import io.quorate.agent.service.SocketLink;
+import io.quorate.agent.service.StopOrder;
 import io.quorate.agent.transport.OwnTransport;
 import io.quorate.consensus.ratis.LogStartException;
 import java.io.IOException;
@@ -24,7 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** One run of the program: found or come back, run until told to stop or until it must leave, say why. */
-final class AgentRun {
+public final class AgentRun {
     /** Longer than any start takes: what hangs says so in the log. */
     private static final Duration LONGEST_START = Duration.ofMinutes(10);
 

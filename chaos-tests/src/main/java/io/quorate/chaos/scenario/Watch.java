@@ -2,7 +2,7 @@ package io.quorate.chaos.scenario;
 
 import io.quorate.chaos.lab.InfrastructureException;
 import io.quorate.chaos.lab.Lab;
-import io.quorate.client.view.ClusterHealth;
+import io.quorate.client.model.ClusterHealth;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
 import java.time.Duration;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The statements of one operation, in one transaction of which somebody else sends the COMMIT. Returns the operation with what was found.
  * An {@link SQLException} comes out as {@link Failure}.
  */
-final class Sql implements Operation.Handler<Operation> {
+public final class Sql implements Operation.Handler<Operation> {
     private static final String EPOCH = "current_setting('quorate.epoch')::bigint";
     private static final String NODE = "current_setting('cluster_name')";
     private static final String STAMP = NODE + ", NOT pg_is_in_recovery(), " + EPOCH

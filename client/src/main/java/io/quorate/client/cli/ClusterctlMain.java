@@ -1,11 +1,11 @@
 package io.quorate.client.cli;
 
-import io.quorate.client.HeadStart;
-import io.quorate.client.cli.invocation.AccessChoice;
-import io.quorate.client.cli.invocation.ExitCode;
-import io.quorate.client.cli.invocation.Mistake;
-import io.quorate.client.cli.invocation.Shell;
-import io.quorate.client.cli.invocation.Terminal;
+import io.quorate.client.invocation.AccessChoice;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Mistake;
+import io.quorate.client.invocation.Shell;
+import io.quorate.client.invocation.Terminal;
+import io.quorate.client.startup.HeadStart;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;

@@ -1,8 +1,8 @@
 package io.quorate.client.cli;
 
-import io.quorate.client.cli.invocation.Candidates;
-import io.quorate.client.cli.invocation.ExitCode;
-import io.quorate.client.cli.invocation.Invocation;
+import io.quorate.client.invocation.Candidates;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;

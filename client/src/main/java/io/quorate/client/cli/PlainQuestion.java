@@ -1,11 +1,11 @@
 package io.quorate.client.cli;
 
-import io.quorate.client.cli.invocation.GlobalOptions;
-import io.quorate.client.cli.invocation.Invocation;
-import io.quorate.client.cli.invocation.Shell;
-import io.quorate.client.cli.question.HistoryCommand;
-import io.quorate.client.cli.question.LeaseCommand;
-import io.quorate.client.cli.question.StatusCommand;
+import io.quorate.client.invocation.GlobalOptions;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.Shell;
+import io.quorate.client.status.HistoryCommand;
+import io.quorate.client.status.LeaseCommand;
+import io.quorate.client.status.StatusCommand;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.quorate.client.cli;
 
 import io.quorate.client.Endpoint;
-import io.quorate.client.RehearsalAgent;
-import io.quorate.client.RehearsalTls;
-import io.quorate.client.cli.invocation.ExitCode;
-import io.quorate.client.cli.invocation.Shell;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Shell;
+import io.quorate.client.startup.RehearsalAgent;
+import io.quorate.client.startup.RehearsalTls;
 import io.quorate.proto.v1.ClusterSettings;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;

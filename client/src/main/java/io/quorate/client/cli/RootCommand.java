@@ -1,11 +1,11 @@
 package io.quorate.client.cli;
 
-import io.quorate.client.cli.invocation.ExitCode;
-import io.quorate.client.cli.invocation.GlobalOptions;
-import io.quorate.client.cli.invocation.Invocation;
-import io.quorate.client.cli.invocation.Mistake;
-import io.quorate.client.cli.invocation.Shell;
-import io.quorate.client.cli.question.CheckCommand;
+import io.quorate.client.check.CheckCommand;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.GlobalOptions;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.Mistake;
+import io.quorate.client.invocation.Shell;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;

@@ -2,9 +2,8 @@ package io.quorate.client.cli;
 
 import io.quorate.client.AgentVersion;
 import io.quorate.client.ClusterClient;
-import io.quorate.client.cli.invocation.ExitCode;
-import io.quorate.client.cli.invocation.Invocation;
-import io.quorate.client.render.VersionText;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -17,7 +16,7 @@ import picocli.CommandLine.Command;
         description =
                 "Tells the versions of clusterctl, and of the agents and their PostgreSQL if endpoints are given.",
         footer = "  clusterctl version")
-final class VersionCommand implements Callable<Integer> {
+public final class VersionCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final Invocation invocation;

@@ -1,79 +1,46 @@
 package io.quorate.client.architecture;
 
-import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.quorate.client.check.CheckCommand;
+import java.util.List;
 
 @AnalyzeClasses(packages = "io.quorate.client", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
-    @ArchTest
-    static final ArchRule the_client_knows_the_wire_format_and_nothing_of_the_agent = noClasses()
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("io.quorate.agent..", "io.quorate.consensus..", "org.apache.ratis..");
+    /** All packages, lowest first. */
+    private static final List<String> PACKAGES = List.of("io.quorate.client", "io.quorate.client.startup", "io.quorate.client.output", "io.quorate.client.model", "io.quorate.client.invocation", "io.quorate.client.settings", "io.quorate.client.member", "io.quorate.client.status", "io.quorate.client.check", "io.quorate.client.primary", "io.quorate.client.recovery", "io.quorate.client.detach", "io.quorate.client.server", "io.quorate.client.upgrade", "io.quorate.client.backup", "io.quorate.client.pool", "io.quorate.client.cli");
 
     @ArchTest
-    static final ArchRule the_library_does_not_know_the_command_line = noClasses()
-            .that()
-            .resideOutsideOfPackage("io.quorate.client.cli..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("io.quorate.client.cli..", "picocli..");
+    static void each_package_uses_only_those_listed_before_it(JavaClasses module) {
+        classes().should().resideInAnyPackage(PACKAGES.toArray(String[]::new)).check(module);
+        for (int i = 0; i < PACKAGES.size() - 1; i++) {
+            noClasses().that().resideInAPackage(PACKAGES.get(i)).should().dependOnClassesThat()
+                    .resideInAnyPackage(PACKAGES.subList(i + 1, PACKAGES.size()).toArray(String[]::new)).check(module);
+        }
+    }
 
     @ArchTest
-    static final ArchRule views_and_rendering_are_pure = noClasses()
-            .that()
-            .resideInAnyPackage("io.quorate.client.view..", "io.quorate.client.check..", "io.quorate.client.render..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage(
-                    "io.grpc..",
-                    "io.quorate.client.cli..",
-                    "picocli..",
-                    "java.net..",
-                    "java.nio.file..",
-                    "java.time..",
-                    "java.util.concurrent..",
-                    "java.util.logging..");
+    static final ArchRule the_client_does_not_use_the_agent_or_ratis = noClasses().should().dependOnClassesThat(resideInAnyPackage("io.quorate.agent..", "io.quorate.consensus..", "org.apache.ratis.."));
 
     @ArchTest
-    static final ArchRule views_do_not_know_how_they_are_shown = noClasses()
-            .that()
-            .resideInAPackage("io.quorate.client.view..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("io.quorate.client.render..");
+    static final ArchRule the_library_does_not_use_picocli = noClasses().that(resideInAnyPackage("io.quorate.client", "io.quorate.client.startup")).should().dependOnClassesThat(resideInAnyPackage("picocli.."));
 
     @ArchTest
-    static final ArchRule the_command_line_reaches_agents_only_through_the_client = noClasses()
-            .that()
-            .resideInAPackage("io.quorate.client.cli..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("io.grpc..");
+    static final ArchRule models_checks_and_output_are_pure = noClasses().that(resideInAnyPackage("io.quorate.client.model", "io.quorate.client.output", "io.quorate.client.check").or(simpleNameEndingWith("Text").and(not(resideInAnyPackage("io.quorate.client", "io.quorate.client.pool")))).and(not(belongToAnyOf(CheckCommand.class)))).should().dependOnClassesThat(resideInAnyPackage("io.grpc..", "io.quorate.client.invocation", "picocli..", "java.net..", "java.nio.file..", "java.time..", "java.util.concurrent..", "java.util.logging.."));
 
     @ArchTest
-    static final ArchRule rooms_of_commands_share_only_what_every_run_has = slices().matching(
-                    "io.quorate.client.cli.(*)..")
-            .should()
-            .notDependOnEachOther()
-            .ignoreDependency(alwaysTrue(), resideInAPackage("io.quorate.client.cli.invocation"));
+    static final ArchRule models_do_not_format_output = noClasses().that(resideInAnyPackage("io.quorate.client.model")).should().dependOnClassesThat(resideInAnyPackage("io.quorate.client.output"));
 
     @ArchTest
-    static final ArchRule nothing_depends_on_the_program_that_puts_the_commands_together = noClasses()
-            .that()
-            .resideOutsideOfPackage("io.quorate.client.cli")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("io.quorate.client.cli");
-
-    @ArchTest
-    static final ArchRule packages_have_no_cycles =
-            slices().matching("io.quorate.client.(**)").should().beFreeOfCycles();
+    static final ArchRule commands_reach_agents_only_through_the_library = noClasses().that(not(resideInAnyPackage("io.quorate.client", "io.quorate.client.startup", "io.quorate.client.pool")).or(simpleNameEndingWith("Command"))).should().dependOnClassesThat(resideInAnyPackage("io.grpc.."));
 }

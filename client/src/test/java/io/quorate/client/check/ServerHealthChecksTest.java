@@ -3,9 +3,9 @@ package io.quorate.client.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.Statuses;
-import io.quorate.client.view.AwaitedState;
-import io.quorate.client.view.ClusterHealth;
-import io.quorate.client.view.Shortfall;
+import io.quorate.client.model.AwaitedState;
+import io.quorate.client.model.ClusterHealth;
+import io.quorate.client.model.Shortfall;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.HealthEffect;
 import io.quorate.proto.v1.HealthFinding;

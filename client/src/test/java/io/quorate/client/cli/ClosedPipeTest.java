@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
-import io.quorate.client.cli.invocation.ExitCode;
+import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ClusterHistory;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,8 +3,8 @@ package io.quorate.client.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.client.cli.invocation.ExitCode;
-import io.quorate.client.view.AwaitedState;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.model.AwaitedState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

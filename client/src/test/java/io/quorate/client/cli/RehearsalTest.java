@@ -2,8 +2,8 @@ package io.quorate.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.client.cli.invocation.Shell;
-import io.quorate.client.cli.invocation.Terminal;
+import io.quorate.client.invocation.Shell;
+import io.quorate.client.invocation.Terminal;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;

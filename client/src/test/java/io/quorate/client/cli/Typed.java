@@ -1,8 +1,8 @@
 package io.quorate.client.cli;
 
 import io.quorate.client.Endpoint;
-import io.quorate.client.cli.invocation.Shell;
-import io.quorate.client.cli.invocation.Terminal;
+import io.quorate.client.invocation.Shell;
+import io.quorate.client.invocation.Terminal;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.StringReader;

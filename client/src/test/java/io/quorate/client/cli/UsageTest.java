@@ -2,7 +2,7 @@ package io.quorate.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.client.cli.invocation.ExitCode;
+import io.quorate.client.invocation.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /** Compares with the files in src/test/resources/golden; {@code -Dgolden.rewrite=true} writes them anew. */
-final class Golden {
+public final class Golden {
     private static final Path DIRECTORY = Path.of("src", "test", "resources", "golden");
 
     private Golden() {}
@@ -24,7 +24,7 @@ final class Golden {
         return Files.readString(DIRECTORY.resolve(file));
     }
 
-    static void check(String file, String text) throws IOException {
+    public static void check(String file, String text) throws IOException {
         Path path = DIRECTORY.resolve(file);
         if (Boolean.getBoolean("golden.rewrite")) {
             Files.createDirectories(DIRECTORY);

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.client.Statuses;
+import io.quorate.client.output.LineWidth;
+import io.quorate.client.output.Style;
+import io.quorate.client.status.StatusJson;
+import io.quorate.client.status.StatusTable;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;

@@ -3,6 +3,7 @@ package io.quorate.client.render;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.Statuses;
+import io.quorate.client.status.ConnectionUri;
 import io.quorate.proto.v1.ClusterStatus;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -28,7 +28,7 @@ import io.quorate.proto.v1.ResumeCluster;
 import io.quorate.proto.v1.UseFormat;
 
 /** The protobuf form of each command. */
-final class CommandWriter implements CommandHandler<io.quorate.proto.v1.ClusterCommand> {
+public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.ClusterCommand> {
     @Override
     public io.quorate.proto.v1.ClusterCommand foundCluster(ClusterCommand.FoundCluster command) {
         FoundCluster.Builder message = FoundCluster.newBuilder()

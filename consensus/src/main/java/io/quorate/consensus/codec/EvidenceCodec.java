@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The evidence of a grant to and from its protobuf form. */
-final class EvidenceCodec {
+public final class EvidenceCodec {
     private static final Writer WRITER = new Writer();
 
     private EvidenceCodec() {}

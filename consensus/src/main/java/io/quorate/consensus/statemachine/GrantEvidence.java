@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Judges the evidence of a grant, for a grantee that is a data member of a cluster without a lease. */
-record GrantEvidence(ClusterState state, NodeId grantee) implements Evidence.Handler<GrantEvidence.Verdict> {
+public record GrantEvidence(ClusterState state, NodeId grantee) implements Evidence.Handler<GrantEvidence.Verdict> {
 
     /** Why the evidence does not hold; or, when it does, what the grantee is known to lack. */
     record Verdict(long possibleLossBytes, Optional<Rejection> refusal) {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three real peers under the contract. */
-class RatisClusterLogContractIT extends ClusterLogContract {
+public class RatisClusterLogContractIT extends ClusterLogContract {
     @TempDir
     static Path root;
 

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
 
 /** Several real peers in this process, on loopback, each with its directory; they can be stopped, started and cut off. */
-final class RatisNodes implements LogsUnderTest {
+public final class RatisNodes implements LogsUnderTest {
     /** For whatever should happen; generous, because the machine may be busy. */
     static final Duration PATIENCE = Duration.ofSeconds(40);
 

@@ -8,7 +8,7 @@ import io.quorate.client.Access;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Endpoint;
 import io.quorate.client.Outcome;
-import io.quorate.client.render.StatusJson;
+import io.quorate.client.status.StatusJson;
 import io.quorate.proto.v1.ClusterStatus;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,8 +6,8 @@ import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.quorate.client.render.StatusTable;
-import io.quorate.client.render.Style;
+import io.quorate.client.output.Style;
+import io.quorate.client.status.StatusTable;
 import io.quorate.common.LegacyText;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.EpochBegin;

@@ -2,8 +2,8 @@ package io.quorate.agent.api;
 
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.fencing.LoadReport;
+import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.postgres.ServerFigures;
-import io.quorate.agent.scheduling.ProtectionMethod;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;

@@ -1,16 +1,25 @@
 package io.quorate.agent.api;
 
 import io.grpc.stub.StreamObserver;
+import io.quorate.agent.backup.BackupCalls;
 import io.quorate.agent.backup.BackupSchedule;
 import io.quorate.agent.decision.operator.OperatorRule;
-import io.quorate.agent.journal.Journal;
+import io.quorate.agent.events.Journal;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.rpc.Answers;
+import io.quorate.agent.rpc.ApiIdentity;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.OperatorCommands;
+import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.agent.settings.SettingsCalls;
+import io.quorate.agent.settings.SettingsTrials;
 import io.quorate.agent.upgrade.ServerUpgrade;
+import io.quorate.agent.upgrade.UpgradeCalls;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.ClusterLog;

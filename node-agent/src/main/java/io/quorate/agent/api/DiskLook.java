@@ -1,8 +1,8 @@
 package io.quorate.agent.api;
 
 import io.quorate.agent.config.AgentConfig;
-import io.quorate.agent.process.DataVolumes;
-import io.quorate.agent.process.Volume;
+import io.quorate.agent.os.DataVolumes;
+import io.quorate.agent.os.Volume;
 import io.quorate.proto.v1.DiskFigures;
 import java.io.IOException;
 import java.nio.file.Path;

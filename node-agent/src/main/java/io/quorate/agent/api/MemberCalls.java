@@ -2,8 +2,13 @@ package io.quorate.agent.api;
 
 import io.quorate.agent.decision.operator.MemberPreflight;
 import io.quorate.agent.decision.operator.MemberRemoval;
-import io.quorate.agent.identity.Invitation;
-import io.quorate.agent.identity.MemberLife;
+import io.quorate.agent.pki.Invitation;
+import io.quorate.agent.pki.MemberLife;
+import io.quorate.agent.rpc.ApiIdentity;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.OperatorCommands;
+import io.quorate.agent.rpc.Refusals;
+import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.transport.CallerGate;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;

@@ -1,6 +1,6 @@
 package io.quorate.agent.api;
 
-import io.quorate.agent.process.DaemonThreads;
+import io.quorate.agent.os.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;

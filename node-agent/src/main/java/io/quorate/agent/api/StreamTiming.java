@@ -10,7 +10,7 @@ import java.time.Duration;
  * @param following how long what a switchover promises besides another primary is waited for after it has succeeded, if the caller does not
  *     say how long it waits
  */
-record StreamTiming(Duration look, Duration overall, Duration following) {
-    static final StreamTiming DEFAULT =
+public record StreamTiming(Duration look, Duration overall, Duration following) {
+    public static final StreamTiming DEFAULT =
             new StreamTiming(Duration.ofMillis(100), Duration.ofSeconds(60), Duration.ofSeconds(10));
 }

@@ -7,6 +7,8 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.SwitchoverPromise;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.SwitchoverActivity;
+import io.quorate.agent.rpc.ErrorBarrier;
+import io.quorate.agent.rpc.Refusals;
 import io.quorate.consensus.model.FinishedSwitchover;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.SwitchoverProgress;

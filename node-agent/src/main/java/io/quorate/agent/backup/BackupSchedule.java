@@ -1,18 +1,17 @@
 package io.quorate.agent.backup;
 
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.DumpPlan;
+import io.quorate.agent.backup.model.FailedVerification;
+import io.quorate.agent.backup.model.KnownBackups;
+import io.quorate.agent.backup.model.RepositoryHealth;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.RepositoryReport;
+import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.BackupPlan;
-import io.quorate.agent.postgres.DumpPlan;
-import io.quorate.agent.postgres.FailedVerification;
-import io.quorate.agent.postgres.KnownBackups;
-import io.quorate.agent.postgres.RepositoryHealth;
-import io.quorate.agent.postgres.local.ServerBackups;
-import io.quorate.agent.process.DaemonThreads;
-import io.quorate.agent.process.PeriodicTask;
 import io.quorate.common.Remark;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;

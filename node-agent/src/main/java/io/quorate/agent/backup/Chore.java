@@ -1,7 +1,7 @@
 package io.quorate.agent.backup;
 
+import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.process.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;

@@ -1,8 +1,7 @@
 package io.quorate.agent.backup;
 
+import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.observation.BackupAlarm;
-import io.quorate.agent.postgres.DumpPlan;
-import io.quorate.agent.postgres.local.ServerBackups;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import java.io.IOException;

@@ -1,10 +1,9 @@
 package io.quorate.agent.backup;
 
+import io.quorate.agent.backup.model.FailedVerification;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.observation.SeenStatus;
-import io.quorate.agent.postgres.FailedVerification;
-import io.quorate.agent.postgres.local.ServerBackups;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

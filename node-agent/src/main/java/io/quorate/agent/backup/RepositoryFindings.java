@@ -1,12 +1,12 @@
 package io.quorate.agent.backup;
 
+import io.quorate.agent.backup.model.ArchiveGap;
+import io.quorate.agent.backup.model.RepositoryContents;
+import io.quorate.agent.backup.model.RepositoryHealth;
+import io.quorate.agent.backup.model.RepositoryHealth.Detected;
+import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.RepositoryReport;
-import io.quorate.agent.postgres.ArchiveGap;
-import io.quorate.agent.postgres.RepositoryContents;
-import io.quorate.agent.postgres.RepositoryHealth;
-import io.quorate.agent.postgres.RepositoryHealth.Detected;
-import io.quorate.agent.postgres.StoredBackup;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import java.time.Instant;

@@ -1,13 +1,12 @@
 package io.quorate.agent.backup;
 
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.RepositoryContents;
+import io.quorate.agent.backup.model.RepositoryHealth;
+import io.quorate.agent.backup.model.StanzaMissing;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.observation.SeenStatus;
-import io.quorate.agent.postgres.BackupPlan;
-import io.quorate.agent.postgres.RepositoryContents;
-import io.quorate.agent.postgres.RepositoryHealth;
-import io.quorate.agent.postgres.StanzaMissing;
-import io.quorate.agent.postgres.local.ServerBackups;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;

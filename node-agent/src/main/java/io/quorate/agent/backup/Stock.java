@@ -1,8 +1,8 @@
 package io.quorate.agent.backup;
 
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.observation.BackupAlarm;
-import io.quorate.agent.postgres.BackupPlan;
-import io.quorate.agent.postgres.StoredBackup;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;

@@ -1,6 +1,6 @@
 /**
- * When backups, proofs and dumps are made, by which node, and what people are told of them. Begin with {@code BackupSchedule}. What they consist of is in
- * {@code postgres.restore}.
+ * Schedules and runs backups, verifications and dumps, and raises the backup alarms. The subpackages run pgBackRest and
+ * perform restores.
  */
 @NullMarked
 package io.quorate.agent.backup;

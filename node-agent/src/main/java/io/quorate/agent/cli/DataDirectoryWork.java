@@ -1,9 +1,9 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.observation.StopLimit;
-import io.quorate.agent.postgres.RestorePoint;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,17 +1,17 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.bootstrap.FirstStart;
+import io.quorate.agent.bootstrap.JoinRefusal;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.NodeFile;
 import io.quorate.agent.config.SecretFiles;
-import io.quorate.agent.founding.FirstStart;
-import io.quorate.agent.founding.JoinRefusal;
-import io.quorate.agent.identity.Authority;
-import io.quorate.agent.identity.IdentityException;
-import io.quorate.agent.identity.Invitation;
-import io.quorate.agent.identity.MemberLife;
+import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.pki.Invitation;
+import io.quorate.agent.pki.MemberLife;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.adoption.importer.ForeignText;
+import io.quorate.agent.adoption.importer.Imported;
+import io.quorate.agent.adoption.importer.Migration;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.NodeFile;
-import io.quorate.agent.migration.ForeignText;
-import io.quorate.agent.migration.Imported;
-import io.quorate.agent.migration.Migration;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileOwner;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileOwner;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;

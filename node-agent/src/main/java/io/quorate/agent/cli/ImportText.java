@@ -1,8 +1,8 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.adoption.importer.Imported;
+import io.quorate.agent.adoption.importer.SettingsCommands;
 import io.quorate.agent.config.Address;
-import io.quorate.agent.migration.Imported;
-import io.quorate.agent.migration.SettingsCommands;
 import io.quorate.consensus.model.Member;
 import java.io.PrintWriter;
 import java.nio.file.Path;

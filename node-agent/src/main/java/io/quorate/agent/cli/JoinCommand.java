@@ -1,15 +1,15 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.bootstrap.JoinQuestion;
+import io.quorate.agent.bootstrap.JoinRefusal;
+import io.quorate.agent.bootstrap.Joining;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
-import io.quorate.agent.founding.JoinQuestion;
-import io.quorate.agent.founding.JoinRefusal;
-import io.quorate.agent.founding.Joining;
-import io.quorate.agent.identity.IdentityException;
-import io.quorate.agent.identity.Invitation;
-import io.quorate.agent.identity.InvitationException;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.pki.Invitation;
+import io.quorate.agent.pki.InvitationException;
 import io.quorate.agent.transport.OwnTransport;
 import io.quorate.consensus.model.Member;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.quorate.agent.cli;
 
-import io.quorate.agent.identity.Authority;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.pki.Authority;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

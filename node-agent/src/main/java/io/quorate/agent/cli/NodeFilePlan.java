@@ -5,7 +5,7 @@ import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.config.NodeFile;
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.os.DurableFiles;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.quorate.agent.cli;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.config.AgentExit;
-import io.quorate.agent.lifetime.AgentLock;
+import io.quorate.agent.service.AgentLock;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

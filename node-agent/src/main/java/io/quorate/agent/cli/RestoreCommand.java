@@ -1,11 +1,11 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.RecoveryTarget;
+import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
-import io.quorate.agent.postgres.BackupPlan;
-import io.quorate.agent.postgres.RecoveryTarget;
-import io.quorate.agent.postgres.RestorePoint;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

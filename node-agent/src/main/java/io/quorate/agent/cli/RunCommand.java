@@ -3,7 +3,7 @@ package io.quorate.agent.cli;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
-import io.quorate.agent.release.ReleaseFile;
+import io.quorate.agent.detach.ReleaseFile;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.identity.Authority;
-import io.quorate.agent.identity.NodeIdentity;
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerConfig;

@@ -1,7 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.config.AgentConfig.Directories;
-import io.quorate.agent.identity.Authority;
+import io.quorate.agent.pki.Authority;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.LeaseArithmetic;

@@ -1,6 +1,6 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.RawText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.quorate.agent.config;
 
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
-import io.quorate.agent.identity.Authority;
-import io.quorate.agent.identity.IdentityException;
-import io.quorate.agent.process.LockFile;
+import io.quorate.agent.os.LockFile;
+import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.IdentityException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

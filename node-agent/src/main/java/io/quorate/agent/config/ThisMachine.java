@@ -1,7 +1,7 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.process.LastServer;
-import io.quorate.agent.time.BootId;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.LastServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;

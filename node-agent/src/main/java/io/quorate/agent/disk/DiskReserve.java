@@ -2,7 +2,7 @@ package io.quorate.agent.disk;
 
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
-import io.quorate.agent.process.Volume;
+import io.quorate.agent.os.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

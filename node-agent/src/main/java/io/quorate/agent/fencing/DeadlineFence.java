@@ -1,6 +1,6 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.time.BootClock;
+import io.quorate.agent.os.BootClock;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;

@@ -1,6 +1,6 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.process.ServerProcesses;
+import io.quorate.agent.os.ServerProcesses;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;

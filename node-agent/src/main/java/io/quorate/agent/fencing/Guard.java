@@ -1,7 +1,7 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.time.BootClock;
-import io.quorate.agent.time.BootId;
+import io.quorate.agent.os.BootClock;
+import io.quorate.agent.os.BootId;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;

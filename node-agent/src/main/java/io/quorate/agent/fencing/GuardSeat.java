@@ -1,8 +1,8 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.SchedulingClass;
-import io.quorate.agent.time.BootClock;
+import io.quorate.agent.os.BootClock;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.SchedulingClass;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.time.BootClock;
+import io.quorate.agent.os.BootClock;
 import io.quorate.consensus.model.Epoch;
 import java.io.UncheckedIOException;
 import java.time.Duration;

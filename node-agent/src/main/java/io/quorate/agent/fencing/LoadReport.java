@@ -1,6 +1,6 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.scheduling.ProtectionMethod;
+import io.quorate.agent.os.scheduling.ProtectionMethod;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,10 +1,10 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.process.LastServer;
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.scheduling.LoadProtection;
-import io.quorate.agent.scheduling.Protection;
-import io.quorate.agent.scheduling.ProtectionMethod;
+import io.quorate.agent.os.LastServer;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.scheduling.LoadProtection;
+import io.quorate.agent.os.scheduling.Protection;
+import io.quorate.agent.os.scheduling.ProtectionMethod;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

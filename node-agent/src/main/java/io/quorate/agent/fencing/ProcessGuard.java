@@ -1,7 +1,7 @@
 package io.quorate.agent.fencing;
 
 import io.quorate.agent.observation.GuardView;
-import io.quorate.agent.time.BootClock;
+import io.quorate.agent.os.BootClock;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.process.FileOwner;
+import io.quorate.agent.os.FileOwner;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;

@@ -1,9 +1,9 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.process.DataDirectoryProcesses;
-import io.quorate.agent.process.LastServer;
-import io.quorate.agent.time.BootClock;
-import io.quorate.agent.time.BootId;
+import io.quorate.agent.os.BootClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.LastServer;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;

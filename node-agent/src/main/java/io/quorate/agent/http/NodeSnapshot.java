@@ -1,11 +1,11 @@
 package io.quorate.agent.http;
 
-import io.quorate.agent.api.ApiIdentity;
 import io.quorate.agent.observation.LeaseView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.consensus.log.Leadership;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;

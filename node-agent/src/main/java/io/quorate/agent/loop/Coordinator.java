@@ -4,8 +4,8 @@ import io.quorate.agent.decision.ClusterAction;
 import io.quorate.agent.decision.ClusterDecision;
 import io.quorate.agent.decision.ClusterFactsText;
 import io.quorate.agent.decision.ClusterRules;
-import io.quorate.agent.journal.Journal;
-import io.quorate.agent.journal.Note;
+import io.quorate.agent.events.Journal;
+import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CoordinatorView;
 import io.quorate.agent.observation.Hearing;
@@ -33,7 +33,7 @@ import org.slf4j.event.Level;
  * The coordinator's part of the loop: keeps the stopwatches, asks the book, proposes. Every stopwatch starts from zero when this node
  * begins to lead: what an earlier coordinator saw counts for nothing. Owned by the loop thread.
  */
-final class Coordinator {
+public final class Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
     private static final Duration PROPOSAL_DEADLINE = Duration.ofSeconds(2);
     private static final Duration BETWEEN_PROPOSALS = Duration.ofMillis(200);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The same guard, looked at five times a second: a look opens half a dozen files, and the loop has many more turns. Whatever the guard
  * was told since makes the next turn look again. For the loop thread.
  */
-final class GuardLooks implements LeaseGuard {
+public final class GuardLooks implements LeaseGuard {
     private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(190);
 
     private final LeaseGuard guard;

@@ -1,6 +1,6 @@
 package io.quorate.agent.loop;
 
-import io.quorate.agent.process.DaemonThreads;
+import io.quorate.agent.os.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

@@ -3,7 +3,7 @@ package io.quorate.agent.loop;
 import io.quorate.agent.decision.NodeDecision;
 import io.quorate.agent.decision.sync.SyncStep;
 import io.quorate.agent.decision.sync.SyncWork;
-import io.quorate.agent.journal.Note;
+import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.CutPosition;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ReplayLag;

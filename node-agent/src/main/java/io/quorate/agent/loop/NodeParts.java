@@ -1,13 +1,13 @@
 package io.quorate.agent.loop;
 
-import io.quorate.agent.doubt.DoubtWatch;
+import io.quorate.agent.events.Journal;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
-import io.quorate.agent.journal.Journal;
+import io.quorate.agent.loop.eager.DoubtWatch;
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.process.ServerProcesses;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;

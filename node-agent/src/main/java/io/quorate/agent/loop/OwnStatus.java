@@ -1,6 +1,6 @@
 package io.quorate.agent.loop;
 
-import io.quorate.agent.doubt.DoubtWatch;
+import io.quorate.agent.loop.eager.DoubtWatch;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;

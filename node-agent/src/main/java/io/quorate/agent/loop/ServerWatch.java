@@ -2,9 +2,9 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.process.DaemonThreads;
-import io.quorate.agent.process.ServerProcesses;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;

@@ -5,7 +5,6 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.release.GiveBack;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.consensus.model.ClusterRelease;

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * nothing else is done, until it is settled: applied late, after a later step, it would break what the steps rely on. Its revision
  * lets only one of the copies apply. Runs on the operation thread.
  */
-final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOperation.End>> {
+public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOperation.End>> {
     private static final Logger LOG = LoggerFactory.getLogger(SyncOperation.class);
     private static final Duration APPLY = Duration.ofMinutes(10);
     private static final int TRIES = 3;

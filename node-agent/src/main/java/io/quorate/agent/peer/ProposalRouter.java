@@ -1,6 +1,6 @@
 package io.quorate.agent.peer;
 
-import io.quorate.agent.process.DaemonThreads;
+import io.quorate.agent.os.DaemonThreads;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Leadership;

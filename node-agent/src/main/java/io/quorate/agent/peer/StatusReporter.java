@@ -2,7 +2,7 @@ package io.quorate.agent.peer;
 
 import io.grpc.ManagedChannel;
 import io.quorate.agent.observation.NodeStatus;
-import io.quorate.agent.process.PeriodicTask;
+import io.quorate.agent.os.PeriodicTask;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.ReportRequest;

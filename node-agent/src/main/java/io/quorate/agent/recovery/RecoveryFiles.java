@@ -2,8 +2,8 @@ package io.quorate.agent.recovery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.StateFile;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,7 @@
 package io.quorate.agent.settings;
 
-import io.quorate.agent.api.SettingsTrials;
+import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.peer.PeerChannels;
-import io.quorate.agent.postgres.local.NodeSettings;
-import io.quorate.agent.process.PeriodicTask;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.SettingsCodec;
 import io.quorate.consensus.log.AppliedState;

@@ -1,7 +1,4 @@
-/**
- * Keeps this node's PostgreSQL at the settings and the replication slots that the cluster has recorded for all nodes, and at what the
- * cluster relies on, beside the loop: no decision waits for it. Start reading at {@link io.quorate.agent.settings.SettingsKeeper}.
- */
+/** Validates changes of the cluster-wide PostgreSQL configuration, and applies them to the local server. */
 @NullMarked
 package io.quorate.agent.settings;
 

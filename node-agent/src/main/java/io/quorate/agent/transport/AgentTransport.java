@@ -7,7 +7,7 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.quorate.agent.identity.NodeIdentity;
+import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.consensus.transport.PeerTls;
 import io.quorate.consensus.transport.Strangers;
 import java.security.cert.CertificateException;

@@ -2,9 +2,9 @@ package io.quorate.agent.transport;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.quorate.agent.identity.Authority;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.StateFile;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.StateFile;
+import io.quorate.agent.pki.Authority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

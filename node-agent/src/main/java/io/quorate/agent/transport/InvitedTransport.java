@@ -7,7 +7,7 @@ import io.grpc.stub.MetadataUtils;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.quorate.agent.identity.Invitation;
+import io.quorate.agent.pki.Invitation;
 import javax.net.ssl.SSLException;
 
 /** How a machine dials that has nothing but an invitation: it shows that to nodes of the cluster that has made it, and to nobody else. */

@@ -2,12 +2,12 @@ package io.quorate.agent.transport;
 
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
-import io.quorate.agent.identity.AccessFile;
-import io.quorate.agent.identity.Authority;
-import io.quorate.agent.identity.Caller;
-import io.quorate.agent.identity.IdentityException;
-import io.quorate.agent.identity.NodeIdentity;
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.pki.AccessFile;
+import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.consensus.model.Member;
 import io.quorate.proto.v1.TlsStage;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.quorate.agent.transport;
 
-import static io.quorate.agent.identity.Caller.Role.INVITED;
-import static io.quorate.agent.identity.Caller.Role.NODE;
-import static io.quorate.agent.identity.Caller.Role.OPERATOR;
-import static io.quorate.agent.identity.Caller.Role.VIEWER;
+import static io.quorate.agent.pki.Caller.Role.INVITED;
+import static io.quorate.agent.pki.Caller.Role.NODE;
+import static io.quorate.agent.pki.Caller.Role.OPERATOR;
+import static io.quorate.agent.pki.Caller.Role.VIEWER;
 
-import io.quorate.agent.identity.Caller.Role;
+import io.quorate.agent.pki.Caller.Role;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;

@@ -1,13 +1,13 @@
 package io.quorate.agent.upgrade;
 
+import io.quorate.agent.backup.model.RecoveryResult;
+import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Findings;
-import io.quorate.agent.postgres.MajorUpgrade;
-import io.quorate.agent.postgres.MajorUpgrade.NewSystem;
-import io.quorate.agent.postgres.RecoveryResult;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
-import io.quorate.agent.postgres.UpgradeOrder;
-import io.quorate.agent.process.DaemonThreads;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.MajorUpgrade;
+import io.quorate.agent.upgrade.model.MajorUpgrade.NewSystem;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;

@@ -1,4 +1,4 @@
-/** Takes the cluster to another major release of PostgreSQL, and back. */
+/** Replaces the data of the cluster: a major upgrade, a restore, or the return to the data from before either. */
 @NullMarked
 package io.quorate.agent.upgrade;
 

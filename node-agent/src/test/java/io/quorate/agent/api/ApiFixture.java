@@ -4,13 +4,18 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.decision.operator.TestCluster;
-import io.quorate.agent.journal.Note;
+import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.ScriptedLog;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.recovery.RecoveryWork;
+import io.quorate.agent.rpc.ApiIdentity;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.ListenException;
+import io.quorate.agent.rpc.OperatorCommands;
+import io.quorate.agent.settings.SettingsTrials;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.NodeId;
@@ -34,27 +39,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** One agent's cluster service behind a real server, over a scripted log, with a client that is connected to it. */
-final class ApiFixture implements AutoCloseable {
+public final class ApiFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(20);
     static final Duration LOOK = Duration.ofMillis(5);
 
-    final ScriptedLog log = new ScriptedLog();
+    public final ScriptedLog log = new ScriptedLog();
     final StatusBoard board = new StatusBoard(System::nanoTime);
     /** What was told to people. */
-    final List<Note> notes = new CopyOnWriteArrayList<>();
+    public final List<Note> notes = new CopyOnWriteArrayList<>();
 
     /** What its PostgreSQL was asked to do. */
     final List<ServerRequest> orders = new CopyOnWriteArrayList<>();
     /** What comes of that. */
     volatile ActionResult<List<PendingRestart>> orderResult = ActionResult.done(List.of());
     /** What each node's server says of settings; nothing for who does not answer. */
-    final Map<NodeId, List<String>> objections = new ConcurrentHashMap<>();
+    public final Map<NodeId, List<String>> objections = new ConcurrentHashMap<>();
 
     private final ClusterService service;
     private final ApiServer server;
     private final ManagedChannel channel;
 
-    ApiFixture(NodeId self, StreamTiming timing) {
+    public ApiFixture(NodeId self, StreamTiming timing) {
         this(self, timing, log -> withoutRecovery(self, log));
     }
 
@@ -91,7 +96,7 @@ final class ApiFixture implements AutoCloseable {
     }
 
     /** For agents of which nobody asks for a recovery: they have no directory. */
-    static RecoveryCalls withoutRecovery(NodeId self, ClusterLog log) {
+    public static RecoveryCalls withoutRecovery(NodeId self, ClusterLog log) {
         Path nowhere = Path.of("/nonexistent");
         RecoveryWork work = new RecoveryWork("orders", self, new Directories(nowhere, nowhere, nowhere, nowhere));
         return new RecoveryCalls(self, log, work, 0, () -> true, reason -> {
@@ -100,7 +105,7 @@ final class ApiFixture implements AutoCloseable {
     }
 
     /** For agents that invite nobody. */
-    static Newcomers withoutSecrets(NodeId self) {
+    public static Newcomers withoutSecrets(NodeId self) {
         return new Newcomers("orders", self, Path.of("/nonexistent"), Map.of(), "", InstantSource.system());
     }
 
@@ -110,7 +115,7 @@ final class ApiFixture implements AutoCloseable {
     }
 
     /** For agents of which nobody asks how their hosts are. */
-    static CheckCalls withoutServer(NodeId self, ClusterLog log) {
+    public static CheckCalls withoutServer(NodeId self, ClusterLog log) {
         return new CheckCalls(self, log, Optional.empty(), List::of);
     }
 
@@ -123,7 +128,7 @@ final class ApiFixture implements AutoCloseable {
     }
 
     /** For agents that nobody gives settings. */
-    static SettingsTrials withoutTrials(NodeId self) {
+    public static SettingsTrials withoutTrials(NodeId self) {
         return new SettingsTrials(
                 self,
                 node -> Optional.empty(),
@@ -134,7 +139,7 @@ final class ApiFixture implements AutoCloseable {
         return server.port();
     }
 
-    ClusterServiceBlockingStub call() {
+    public ClusterServiceBlockingStub call() {
         return ClusterServiceGrpc.newBlockingStub(channel).withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
     }
 
@@ -143,7 +148,7 @@ final class ApiFixture implements AutoCloseable {
     }
 
     /** The state, and what its nodes say, from here on. */
-    void see(TestCluster cluster) {
+    public void see(TestCluster cluster) {
         long sequence = log.applied().index() + 1;
         cluster.statuses().values().forEach(seen -> board.put(seen.status().withSequence(sequence)));
         log.state(cluster.state());

@@ -3,6 +3,7 @@ package io.quorate.agent.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.consensus.ports.FreePorts;
 import java.net.InetAddress;

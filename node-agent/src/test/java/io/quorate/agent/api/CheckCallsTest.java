@@ -5,9 +5,9 @@ import static io.quorate.agent.decision.operator.TestCluster.B;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.fencing.LoadReport;
+import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.peer.ScriptedLog;
 import io.quorate.agent.postgres.ServerFigures;
-import io.quorate.agent.scheduling.ProtectionMethod;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.CheckNodeRequest;
 import io.quorate.proto.v1.DiskFigures;

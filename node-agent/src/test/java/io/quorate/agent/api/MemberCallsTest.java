@@ -11,7 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.TestCluster;
-import io.quorate.agent.journal.Note;
+import io.quorate.agent.events.Note;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.AddMember;

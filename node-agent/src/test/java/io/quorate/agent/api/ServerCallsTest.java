@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.agent.decision.operator.TestCluster;
-import io.quorate.agent.journal.Note;
+import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.postgres.ActionResult;

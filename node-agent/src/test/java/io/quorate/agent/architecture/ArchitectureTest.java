@@ -1,130 +1,55 @@
 package io.quorate.agent.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.quorate.agent.process.DaemonThreads;
+import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.os.BootClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.consensus.architecture.Purity;
 import java.util.List;
-import java.util.stream.Stream;
 
 @AnalyzeClasses(packages = "io.quorate.agent", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
-    @ArchTest
-    static final ArchRule observation_and_decision_are_pure = Purity.pure(
-            List.of("io.quorate.agent.observation..", "io.quorate.agent.decision.."),
-            List.of(
-                    "io.quorate.consensus.model..",
-                    "io.quorate.consensus.command..",
-                    "io.quorate.consensus.statemachine.."));
+    /** All packages, lowest first. */
+    private static final List<String> PACKAGES = List.of("io.quorate.agent.os", "io.quorate.agent.os.scheduling", "io.quorate.agent.pki", "io.quorate.agent.observation", "io.quorate.agent.decision.sync", "io.quorate.agent.decision", "io.quorate.agent.decision.operator", "io.quorate.agent.disk", "io.quorate.agent.fencing", "io.quorate.agent.events", "io.quorate.agent.postgres", "io.quorate.agent.postgres.datadir", "io.quorate.agent.postgres.session", "io.quorate.agent.postgres.wal", "io.quorate.agent.postgres.config", "io.quorate.agent.postgres.health", "io.quorate.agent.postgres.archive", "io.quorate.agent.postgres.repair", "io.quorate.agent.postgres.rewind", "io.quorate.agent.postgres.slots", "io.quorate.agent.postgres.progress", "io.quorate.agent.postgres.lifecycle", "io.quorate.agent.postgres.rejoin", "io.quorate.agent.postgres.monitor", "io.quorate.agent.upgrade.staging", "io.quorate.agent.postgres.local", "io.quorate.agent.config", "io.quorate.agent.transport", "io.quorate.agent.peer", "io.quorate.agent.recovery", "io.quorate.agent.service", "io.quorate.agent.loop.eager", "io.quorate.agent.loop", "io.quorate.agent.rpc", "io.quorate.agent.backup.schedule", "io.quorate.agent.backup.model", "io.quorate.agent.backup.engine", "io.quorate.agent.backup", "io.quorate.agent.upgrade.model", "io.quorate.agent.upgrade.check", "io.quorate.agent.backup.restore", "io.quorate.agent.upgrade", "io.quorate.agent.settings", "io.quorate.agent.reconcile", "io.quorate.agent.health", "io.quorate.agent.adoption", "io.quorate.agent.adoption.importer", "io.quorate.agent.detach", "io.quorate.agent.routing", "io.quorate.agent.api", "io.quorate.agent.bootstrap", "io.quorate.agent.http", "io.quorate.agent.http.ui", "io.quorate.agent.cli", "io.quorate.agent.node", "io.quorate.agent");
 
     @ArchTest
-    static final ArchRule nothing_names_ratis = noClasses()
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("org.apache.ratis..")
-            .because("the agent knows the log by its port");
-
-    @ArchTest
-    static final ArchRule only_the_postgres_package_speaks_to_postgresql = noClasses()
-            .that()
-            .resideOutsideOfPackage("io.quorate.agent.postgres..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("java.sql..", "javax.sql..", "org.postgresql..");
-
-    @ArchTest
-    static final ArchRule the_adapter_of_postgresql_is_entered_by_its_port_and_its_local_server = noClasses()
-            .that()
-            .resideOutsideOfPackage("io.quorate.agent.postgres..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage(rooms().subList(1, rooms().size() - 1).toArray(String[]::new))
-            .because("they are public for each other only");
-
-    @ArchTest
-    static void rooms_of_the_adapter_name_only_those_before_them(JavaClasses agent) {
-        List<String> rooms = rooms();
-        for (int i = 0; i < rooms.size() - 1; i++) {
-            noClasses()
-                    .that()
-                    .resideInAPackage(rooms.get(i))
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAnyPackage(rooms.subList(i + 1, rooms.size()).toArray(String[]::new))
-                    .check(agent);
+    static void each_package_uses_only_those_listed_before_it(JavaClasses module) {
+        classes().should().resideInAnyPackage(PACKAGES.toArray(String[]::new)).check(module);
+        for (int i = 0; i < PACKAGES.size() - 1; i++) {
+            noClasses().that().resideInAPackage(PACKAGES.get(i)).should().dependOnClassesThat()
+                    .resideInAnyPackage(PACKAGES.subList(i + 1, PACKAGES.size()).toArray(String[]::new)).check(module);
         }
     }
 
-    /** From the port, which names none of the others, to the server that puts them together. */
-    private static List<String> rooms() {
-        return Stream.of(
-                        "",
-                        ".access",
-                        ".entry",
-                        ".config",
-                        ".health",
-                        ".archive",
-                        ".upkeep",
-                        ".rewind",
-                        ".slots",
-                        ".progress",
-                        ".lifecycle",
-                        ".restore",
-                        ".rejoin",
-                        ".local")
-                .map(room -> "io.quorate.agent.postgres" + room)
-                .toList();
-    }
+    @ArchTest
+    static final ArchRule observation_and_decision_are_pure = Purity.pure(
+            List.of("io.quorate.agent.observation..", "io.quorate.agent.decision.."),
+            List.of("io.quorate.consensus.model..", "io.quorate.consensus.command..", "io.quorate.consensus.statemachine.."));
 
     @ArchTest
-    static final ArchRule only_what_talks_to_other_programs_speaks_grpc = noClasses()
-            .that()
-            .resideOutsideOfPackages(
-                    "io.quorate.agent",
-                    "io.quorate.agent.api..",
-                    "io.quorate.agent.founding..",
-                    "io.quorate.agent.page..",
-                    "io.quorate.agent.peer..",
-                    "io.quorate.agent.pool..",
-                    "io.quorate.agent.settings..",
-                    "io.quorate.agent.transport..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("io.grpc..", "io.quorate.proto..", "com.google.protobuf..");
+    static final ArchRule no_class_uses_ratis = noClasses().should().dependOnClassesThat(resideInAnyPackage("org.apache.ratis..")).because("the agent uses the Raft log only through its port");
 
     @ArchTest
-    static final ArchRule http_knows_nothing_that_acts = noClasses()
-            .that()
-            .resideInAnyPackage("io.quorate.agent.http..", "io.quorate.agent.page..")
-            .should()
-            .dependOnClassesThat(resideInAnyPackage(
-                            "io.quorate.agent.fencing..",
-                            "io.quorate.agent.loop..",
-                            "io.quorate.agent.peer..",
-                            "io.quorate.agent.postgres..",
-                            "io.quorate.agent.process..",
-                            "io.quorate.agent.recovery..")
-                    .and(not(equivalentTo(DaemonThreads.class))))
-            .because("strangers ask there, and must not be able to disturb anything");
+    static final ArchRule only_the_adapter_and_the_features_use_jdbc = noClasses().that(not(resideInAnyPackage("io.quorate.agent.postgres..", "io.quorate.agent.adoption", "io.quorate.agent.backup..", "io.quorate.agent.detach", "io.quorate.agent.reconcile", "io.quorate.agent.settings", "io.quorate.agent.upgrade.."))).should().dependOnClassesThat(resideInAnyPackage("java.sql..", "javax.sql..", "org.postgresql.."));
 
     @ArchTest
-    static final ArchRule nothing_depends_on_the_composition_root = noClasses()
-            .that()
-            .resideOutsideOfPackage("io.quorate.agent")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("io.quorate.agent");
+    static final ArchRule the_control_loop_uses_only_the_postgresql_port = noClasses().that(resideInAnyPackage("io.quorate.agent.loop..", "io.quorate.agent.peer", "io.quorate.agent.fencing", "io.quorate.agent.transport", "io.quorate.agent.recovery")).should().dependOnClassesThat(resideInAnyPackage("io.quorate.agent.postgres.*..", "io.quorate.agent.upgrade..")).because("the simulation replaces everything behind the port");
 
     @ArchTest
-    static final ArchRule packages_have_no_cycles =
-            slices().matching("io.quorate.agent.(**)").should().beFreeOfCycles();
+    static final ArchRule only_packages_that_call_or_serve_other_programs_use_grpc = noClasses().that(not(resideInAnyPackage("io.quorate.agent", "io.quorate.agent.api", "io.quorate.agent.backup", "io.quorate.agent.backup.restore", "io.quorate.agent.bootstrap", "io.quorate.agent.http.ui", "io.quorate.agent.node", "io.quorate.agent.peer", "io.quorate.agent.routing", "io.quorate.agent.rpc", "io.quorate.agent.settings", "io.quorate.agent.transport", "io.quorate.agent.upgrade"))).should().dependOnClassesThat(resideInAnyPackage("io.grpc..", "io.quorate.proto..", "com.google.protobuf.."));
+
+    @ArchTest
+    static final ArchRule http_cannot_change_anything = noClasses().that(resideInAnyPackage("io.quorate.agent.http..")).should().dependOnClassesThat(resideInAnyPackage("io.quorate.agent.adoption..", "io.quorate.agent.backup..", "io.quorate.agent.detach", "io.quorate.agent.fencing", "io.quorate.agent.loop..", "io.quorate.agent.os..", "io.quorate.agent.peer", "io.quorate.agent.postgres..", "io.quorate.agent.reconcile", "io.quorate.agent.recovery", "io.quorate.agent.settings", "io.quorate.agent.upgrade..").and(not(belongToAnyOf(DaemonThreads.class, BootClock.class, BootId.class, ProcUptimeClock.class)))).because("unauthenticated clients can reach the HTTP port");
 }

@@ -2,9 +2,9 @@ package io.quorate.agent.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.backup.model.DumpPlan;
+import io.quorate.agent.backup.schedule.Timetable;
 import io.quorate.agent.observation.BackupAlarm;
-import io.quorate.agent.postgres.DumpPlan;
-import io.quorate.agent.postgres.Timetable;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import java.nio.file.Files;

@@ -2,14 +2,14 @@ package io.quorate.agent.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.backup.model.ArchiveGap;
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.RepositoryContents;
+import io.quorate.agent.backup.model.RepositoryHealth;
+import io.quorate.agent.backup.model.RepositoryHealth.Detected;
+import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.RepositoryReport;
-import io.quorate.agent.postgres.ArchiveGap;
-import io.quorate.agent.postgres.BackupPlan;
-import io.quorate.agent.postgres.RepositoryContents;
-import io.quorate.agent.postgres.RepositoryHealth;
-import io.quorate.agent.postgres.RepositoryHealth.Detected;
-import io.quorate.agent.postgres.StoredBackup;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.quorate.agent.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.observation.BackupAlarm;
-import io.quorate.agent.postgres.BackupPlan;
-import io.quorate.agent.postgres.StoredBackup;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;

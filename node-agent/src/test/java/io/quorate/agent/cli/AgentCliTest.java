@@ -2,11 +2,11 @@ package io.quorate.agent.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.cli.DataDirectoryWork.Report;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.observation.StopLimit;
-import io.quorate.agent.postgres.RestorePoint;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,8 +1,8 @@
 package io.quorate.agent.cli;
 
+import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.observation.StopLimit;
-import io.quorate.agent.postgres.RestorePoint;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.config.ConfigFile;
-import io.quorate.agent.lifetime.AgentLock;
+import io.quorate.agent.service.AgentLock;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

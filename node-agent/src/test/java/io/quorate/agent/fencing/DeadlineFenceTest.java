@@ -3,8 +3,8 @@ package io.quorate.agent.fencing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.quorate.agent.time.BootClock;
-import io.quorate.agent.time.FakeBootClock;
+import io.quorate.agent.os.BootClock;
+import io.quorate.agent.os.FakeBootClock;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;

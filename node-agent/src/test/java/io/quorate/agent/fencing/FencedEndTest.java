@@ -2,11 +2,11 @@ package io.quorate.agent.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.process.DataDirectoryProcesses;
-import io.quorate.agent.process.LastServer;
-import io.quorate.agent.process.StandInServer;
-import io.quorate.agent.time.BootId;
-import io.quorate.agent.time.FakeBootClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.FakeBootClock;
+import io.quorate.agent.os.LastServer;
+import io.quorate.agent.os.StandInServer;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,12 +3,12 @@ package io.quorate.agent.fencing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.quorate.agent.process.DataDirectoryProcesses;
-import io.quorate.agent.process.HandStartedServer;
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.StandInServer;
-import io.quorate.agent.time.BootId;
-import io.quorate.agent.time.ProcUptimeClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.HandStartedServer;
+import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.StandInServer;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.quorate.agent.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.process.StandInServer;
-import io.quorate.agent.time.BootId;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.StandInServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.StandInServer;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.StandInServer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.process.DataDirectoryProcesses;
-import io.quorate.agent.process.LastServer;
-import io.quorate.agent.process.StandInServer;
-import io.quorate.agent.time.BootId;
-import io.quorate.agent.time.ProcUptimeClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.LastServer;
+import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.os.StandInServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

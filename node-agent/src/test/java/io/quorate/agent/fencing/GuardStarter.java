@@ -1,7 +1,7 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.time.BootId;
-import io.quorate.agent.time.ProcUptimeClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.ProcUptimeClock;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 

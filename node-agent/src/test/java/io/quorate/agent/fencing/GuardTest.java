@@ -3,9 +3,9 @@ package io.quorate.agent.fencing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.process.StandInServer;
-import io.quorate.agent.time.BootId;
-import io.quorate.agent.time.FakeBootClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.FakeBootClock;
+import io.quorate.agent.os.StandInServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;

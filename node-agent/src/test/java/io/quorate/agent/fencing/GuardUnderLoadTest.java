@@ -2,9 +2,9 @@ package io.quorate.agent.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.process.DataDirectoryProcesses;
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.StandInServer;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.StandInServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

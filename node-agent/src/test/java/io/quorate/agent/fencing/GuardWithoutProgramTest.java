@@ -2,7 +2,7 @@ package io.quorate.agent.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.process.StandInServer;
+import io.quorate.agent.os.StandInServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.quorate.agent.fencing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.time.FakeBootClock;
+import io.quorate.agent.os.FakeBootClock;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.process.StandInServer;
+import io.quorate.agent.os.StandInServer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

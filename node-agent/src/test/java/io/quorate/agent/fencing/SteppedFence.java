@@ -1,6 +1,6 @@
 package io.quorate.agent.fencing;
 
-import io.quorate.agent.time.BootClock;
+import io.quorate.agent.os.BootClock;
 import java.util.function.BooleanSupplier;
 
 /** A {@link DeadlineFence} that looks when it is told to. */

@@ -3,10 +3,10 @@ package io.quorate.agent.fencing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.StandInServer;
-import io.quorate.agent.time.BootId;
-import io.quorate.agent.time.ProcUptimeClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.StandInServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

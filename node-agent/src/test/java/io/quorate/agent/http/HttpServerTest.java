@@ -3,7 +3,7 @@ package io.quorate.agent.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.api.ListenException;
+import io.quorate.agent.rpc.ListenException;
 import io.quorate.consensus.ports.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;

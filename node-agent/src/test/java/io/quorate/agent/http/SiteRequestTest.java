@@ -2,7 +2,7 @@ package io.quorate.agent.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.api.ListenException;
+import io.quorate.agent.rpc.ListenException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

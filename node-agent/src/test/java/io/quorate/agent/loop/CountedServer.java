@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** What a fake server has been through, for tests that count it. Guarded by the {@link FakeServers}. */
-abstract class CountedServer implements PostgresServer {
+public abstract class CountedServer implements PostgresServer {
     private final FakeServers world;
     private final List<String> ends = new ArrayList<>();
     private final List<Timeline> promotions = new ArrayList<>();

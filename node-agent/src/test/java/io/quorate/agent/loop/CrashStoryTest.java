@@ -2,7 +2,7 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.journal.Note;
+import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.CrashHistory;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.CrashPolicy.Action;

@@ -2,7 +2,7 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.observation.GuardView;
-import io.quorate.agent.time.BootClock;
+import io.quorate.agent.os.BootClock;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * it was told before it was started, or nothing at all, counts as a deadline that has passed. Of the two that it consists of one is
  * enough, and starts the other again after a while. Guarded by the {@link FakeServers}.
  */
-final class FakeGuard implements LeaseGuard {
+public final class FakeGuard implements LeaseGuard {
     /** The real one acts at most this late. */
     static final Duration LAG = Duration.ofMillis(200);
 

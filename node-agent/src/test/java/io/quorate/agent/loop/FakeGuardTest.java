@@ -7,7 +7,7 @@ import io.quorate.consensus.model.ClusterStates;
 import java.time.Duration;
 
 /** {@link FakeGuard} under the contract. */
-class FakeGuardTest extends LeaseGuardContract {
+public class FakeGuardTest extends LeaseGuardContract {
     private static final Duration LIMIT = Duration.ofSeconds(1);
 
     @Override

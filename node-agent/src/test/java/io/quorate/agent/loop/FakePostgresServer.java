@@ -8,11 +8,11 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.process.ServerProcesses;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * A PostgreSQL without PostgreSQL: what an agent can see and do of one, in memory. It outlives the agent. A test stops it at {@link
  * Step}s, lets operations fail, and ends the server behind the agent's back. Everything is guarded by its {@link FakeServers}.
  */
-final class FakePostgresServer extends SteeredServer {
+public final class FakePostgresServer extends SteeredServer {
     private static final long SHUTDOWN_RECORD = 0x80;
 
     private final FakeServers world;

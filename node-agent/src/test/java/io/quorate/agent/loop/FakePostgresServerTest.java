@@ -4,7 +4,7 @@ import io.quorate.agent.postgres.PostgresServerContract;
 import io.quorate.agent.postgres.ServersUnderTest;
 
 /** {@link FakePostgresServer} under the contract. */
-class FakePostgresServerTest extends PostgresServerContract {
+public class FakePostgresServerTest extends PostgresServerContract {
     @Override
     protected ServersUnderTest create() {
         return FakesUnderTest.create();

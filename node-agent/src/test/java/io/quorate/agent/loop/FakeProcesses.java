@@ -1,6 +1,6 @@
 package io.quorate.agent.loop;
 
-import io.quorate.agent.process.LoneServerProcess;
+import io.quorate.agent.os.LoneServerProcess;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -8,7 +8,7 @@ import java.util.Optional;
  * The processes of one fake server. It tells a process as gone also when a look at its server is due: the watch then looks at once,
  * where it would have done so half a second later.
  */
-record FakeProcesses(FakePostgresServer server) implements LoneServerProcess {
+public record FakeProcesses(FakePostgresServer server) implements LoneServerProcess {
     @Override
     public Optional<Long> postmaster() {
         return server.postmaster();

@@ -4,7 +4,7 @@ import io.quorate.agent.postgres.ServersUnderTest;
 import io.quorate.agent.postgres.SyncContract;
 
 /** {@link FakePostgresServer} under the contract of what commits wait for. */
-class FakeSyncTest extends SyncContract {
+public class FakeSyncTest extends SyncContract {
     @Override
     protected ServersUnderTest create() {
         return FakesUnderTest.create();

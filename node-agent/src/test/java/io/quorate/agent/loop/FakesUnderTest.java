@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** What is awaited of fakes is so at once. */
-record FakesUnderTest(FakeServers world, List<FakePostgresServer> servers) implements ServersUnderTest {
+public record FakesUnderTest(FakeServers world, List<FakePostgresServer> servers) implements ServersUnderTest {
     static FakesUnderTest create() {
         FakeServers world = new FakeServers();
         return new FakesUnderTest(

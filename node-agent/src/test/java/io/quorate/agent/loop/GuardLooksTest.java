@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class GuardLooksTest {
+public class GuardLooksTest {
     private final AtomicLong now = new AtomicLong(1);
     private final CountingGuard guard = new CountingGuard();
     private final GuardLooks looks = new GuardLooks(guard, now::get);

@@ -2,7 +2,7 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.journal.Note;
+import io.quorate.agent.events.Note;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

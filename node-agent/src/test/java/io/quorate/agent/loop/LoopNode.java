@@ -1,11 +1,11 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.events.Note;
 import io.quorate.agent.fencing.DeadlineFence;
 import io.quorate.agent.fencing.GuardStopTime;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
-import io.quorate.agent.journal.Note;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;

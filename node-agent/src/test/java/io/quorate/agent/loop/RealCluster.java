@@ -1,14 +1,14 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.events.Journal;
 import io.quorate.agent.fencing.GuardStopTime;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseMargin;
-import io.quorate.agent.journal.Journal;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.time.ProcUptimeClock;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.InMemoryLogs;
 import io.quorate.consensus.log.Proposals;

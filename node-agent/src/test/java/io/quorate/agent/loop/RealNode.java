@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.events.Journal;
 import io.quorate.agent.fencing.DeadlineFence;
 import io.quorate.agent.fencing.Guard;
 import io.quorate.agent.fencing.GuardProcesses;
@@ -9,14 +10,13 @@ import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.fencing.ProcessGuard;
 import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.journal.Journal;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
-import io.quorate.agent.time.BootId;
-import io.quorate.agent.time.ProcUptimeClock;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;

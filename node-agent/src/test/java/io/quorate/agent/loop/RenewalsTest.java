@@ -8,7 +8,7 @@ import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.RenewalView;
-import io.quorate.agent.time.FakeBootClock;
+import io.quorate.agent.os.FakeBootClock;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.RenewLeaseFor;
 import io.quorate.consensus.command.Rejection;
@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class RenewalsTest {
+public class RenewalsTest {
     private static final ClusterSettings SETTINGS = ClusterSettings.DEFAULT;
     private static final Duration USABLE = SETTINGS.leaseDuration().minus(SETTINGS.leaseMargin());
     private static final Lease LEASE =

@@ -8,7 +8,7 @@ import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.RenewalView;
-import io.quorate.agent.time.FakeBootClock;
+import io.quorate.agent.os.FakeBootClock;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.log.ProposalOutcome;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A log that answers slowly, and in order: what the usual renewals can live with must not end the server after a restart. */
-class SlowRestartTest {
+public class SlowRestartTest {
     private static final ClusterSettings SETTINGS = ClusterSettings.DEFAULT;
     private static final Duration TICK = Duration.ofMillis(100);
     private static final Duration AWAY = Duration.ofSeconds(30);

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** Where a test holds a fake server, breaks it, or cuts it off. */
-abstract class SteeredServer extends CountedServer {
+public abstract class SteeredServer extends CountedServer {
     final Freeze freeze = new Freeze();
     final FakeSteps steps;
     final FakeHang hang = new FakeHang();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.loop.PortBoundaries.Boundary;
 import io.quorate.agent.loop.WriteSampler.Write;
-import io.quorate.agent.time.ProcUptimeClock;
+import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.consensus.model.ClusterSettings;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.quorate.agent.loop;
 
-import io.quorate.agent.time.BootClock;
+import io.quorate.agent.os.BootClock;
 import io.quorate.consensus.log.InMemoryLogs;
 import java.time.Duration;
 import java.util.Comparator;
@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * The time of a whole cluster, which passes only when a test says so: boot time, monotonic time and the log's timers in one. All
  * nodes share it: their clocks run at one rate. Thread-safe.
  */
-final class VirtualTime implements BootClock, InMemoryLogs.Timer {
+public final class VirtualTime implements BootClock, InMemoryLogs.Timer {
     private final AtomicLong nanos = new AtomicLong(Duration.ofSeconds(1000).toNanos());
     private final PriorityQueue<Due> waiting =
             new PriorityQueue<>(Comparator.comparingLong(Due::at).thenComparingLong(Due::number));

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * One agent's way to the log, its own and the leader's: what it proposes is told to the {@link SafetyCheck} first, its network may be
  * cut, and it waits while the agent is frozen.
  */
-final class WatchedLog implements ClusterLog {
+public final class WatchedLog implements ClusterLog {
     private static final String OPERATION_THREAD = "operation";
 
     private final NodeId self;

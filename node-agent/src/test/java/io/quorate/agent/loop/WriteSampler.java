@@ -1,7 +1,7 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.postgres.local.TestServer;
-import io.quorate.agent.time.ProcUptimeClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

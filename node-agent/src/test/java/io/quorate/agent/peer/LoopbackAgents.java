@@ -2,7 +2,7 @@ package io.quorate.agent.peer;
 
 import io.grpc.BindableService;
 import io.quorate.agent.api.ApiServer;
-import io.quorate.agent.api.ListenException;
+import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;

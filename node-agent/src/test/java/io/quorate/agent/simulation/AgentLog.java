@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One agent's way to the log: its own member, and through the network that of the leader. */
-final class AgentLog implements ClusterLog {
+public final class AgentLog implements ClusterLog {
     private static final Logger LOG = LoggerFactory.getLogger(AgentLog.class);
     private static final long RETRY = 50 * Dice.MS;
 

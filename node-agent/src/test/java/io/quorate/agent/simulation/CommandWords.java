@@ -49,7 +49,7 @@ import java.util.stream.Collectors;
  *
  * @param after the state that the command has made
  */
-record CommandWords(ClusterState before, ClusterState after) implements CommandHandler<Optional<String>> {
+public record CommandWords(ClusterState before, ClusterState after) implements CommandHandler<Optional<String>> {
     static Optional<String> of(ClusterState before, ClusterState after, ClusterCommand command) {
         return command.accept(new CommandWords(before, after));
     }

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** As {@link SeededBug}, with eager failover. What the state machine judges cannot be got wrong from here: the model has those mistakes. */
-enum EagerBug implements Parts.Eager {
+public enum EagerBug implements Parts.Eager {
     /** In a later doubt a standby tells the position of an earlier one. */
     OLD_PROMISE_COUNTS_AGAIN {
         @Override

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The same guard. A seeded bug changes one of its calls. */
-class GuardWrapper implements LeaseGuard {
+public class GuardWrapper implements LeaseGuard {
     private final LeaseGuard real;
 
     GuardWrapper(LeaseGuard real) {

@@ -1,10 +1,10 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.time.BootClock;
+import io.quorate.agent.os.BootClock;
 import java.time.Duration;
 
 /** A machine's clocks. Both run a little too fast or too slow; while the machine is suspended only that of boot time goes on. */
-final class HostClock implements BootClock {
+public final class HostClock implements BootClock {
     private static final long TICK_NANOS = 10_000_000;
 
     private final Events events;

@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Writes down what agents do with their servers, so that whoever looks at a server knows why it has changed. Changes nothing. */
-final class OperationNotes implements Parts {
+public final class OperationNotes implements Parts {
     private final int format;
     private final boolean isEager;
     private final Map<NodeId, Operation> underWay = new HashMap<>();

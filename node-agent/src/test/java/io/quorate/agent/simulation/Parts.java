@@ -2,8 +2,8 @@ package io.quorate.agent.simulation;
 
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.loop.StatusSink;
+import io.quorate.agent.os.BootClock;
 import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.time.BootClock;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;

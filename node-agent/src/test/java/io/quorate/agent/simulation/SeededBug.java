@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /** Mistakes that the real code does not make, put between it and its host. The simulation has to notice each. */
-enum SeededBug implements Parts {
+public enum SeededBug implements Parts {
     /** A standby says where its WAL ends, and goes on receiving. */
     PROMISE_SKIPPED {
         @Override

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /** The same server. A seeded bug changes one of its calls. */
-class ServerWrapper implements PostgresServer {
+public class ServerWrapper implements PostgresServer {
     private final PostgresServer real;
 
     ServerWrapper(PostgresServer real) {

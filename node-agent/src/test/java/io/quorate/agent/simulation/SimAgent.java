@@ -1,10 +1,10 @@
 package io.quorate.agent.simulation;
 
+import io.quorate.agent.events.Journal;
 import io.quorate.agent.fencing.GuardStopTime;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseMargin;
 import io.quorate.agent.fencing.SteppedFence;
-import io.quorate.agent.journal.Journal;
 import io.quorate.agent.loop.NodeParts;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.loop.SteppedLoop;
@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** One process of an agent: the real loop, book, desks and clock, on the host's simulated parts. */
-final class SimAgent {
+public final class SimAgent {
     private static final long TICK = 100 * Dice.MS;
     private static final long REPORT = 500 * Dice.MS;
     private static final long LAST_RENEWAL = 1000 * Dice.MS;

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** A {@link SimServerPort} with what eager failover needs besides. */
-final class SimDoubtSteps extends ServerWrapper implements DoubtSteps {
+public final class SimDoubtSteps extends ServerWrapper implements DoubtSteps {
     private static final long STEP = 5 * Dice.MS;
 
     private final SimPostgres server;

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The pair of guards of a host. They live as long as the host does, unless somebody kills them; whoever is left starts the other again. */
-final class SimGuard implements LeaseGuard {
+public final class SimGuard implements LeaseGuard {
     private static final double ROUND = 200;
     private static final int LONGEST_STOP = 170;
     private static final long LONGEST_SILENCE = 2000 * Dice.MS;

@@ -7,7 +7,7 @@ import io.quorate.agent.observation.DataDirectory;
 import java.time.Duration;
 
 /** {@link SimGuard} under the contract. */
-class SimGuardTest extends LeaseGuardContract {
+public class SimGuardTest extends LeaseGuardContract {
     @Override
     protected GuardUnderTest create() {
         return new GuardOfHost();

@@ -4,7 +4,7 @@ import io.quorate.consensus.log.ClusterLogContract;
 import io.quorate.consensus.log.LogsUnderTest;
 
 /** {@link RaftGroup}, as {@link AgentLog} shows it, under the contract of the log. */
-class SimLogTest extends ClusterLogContract {
+public class SimLogTest extends ClusterLogContract {
     @Override
     protected LogsUnderTest start() {
         return new SimLogs(NODES);

@@ -24,7 +24,7 @@ import org.awaitility.Awaitility;
  * The simulated log, for tests that wait in real time: a thread lets the simulated time pass, faster than the real one, and does what a test
  * asks between two events.
  */
-final class SimLogs implements LogsUnderTest {
+public final class SimLogs implements LogsUnderTest {
     private static final long TIMES_AS_FAST = 20;
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 

@@ -1,11 +1,11 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.process.LoneServerProcess;
+import io.quorate.agent.os.LoneServerProcess;
 import java.time.Duration;
 import java.util.Optional;
 
 /** What the operating system says of a {@link SimPostgres}. */
-record SimProcesses(SimPostgres server) implements LoneServerProcess {
+public record SimProcesses(SimPostgres server) implements LoneServerProcess {
     @Override
     public Optional<Long> postmaster() {
         return server.postmaster();

@@ -24,7 +24,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** One agent's hand on its {@link SimPostgres}. Operations take time, in whose midst anything may happen; a part of them fails. */
-final class SimServerPort implements PostgresServer {
+public final class SimServerPort implements PostgresServer {
     private static final double FAILS = 0.01;
     private static final Duration LOOK = Duration.ofMillis(10);
 

@@ -4,7 +4,7 @@ import io.quorate.agent.postgres.PostgresServerContract;
 import io.quorate.agent.postgres.ServersUnderTest;
 
 /** {@link SimServerPort} under the contract. */
-class SimServerPortTest extends PostgresServerContract {
+public class SimServerPortTest extends PostgresServerContract {
     @Override
     protected ServersUnderTest create() {
         return new SimServers();

@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** The servers of a simulated cluster without agents. Its time goes on while a test waits, for an operation or for something else. */
-final class SimServers implements ServersUnderTest {
+public final class SimServers implements ServersUnderTest {
     private static final long LONGEST_WAIT = 60_000 * Dice.MS;
     private static final long TIME_FOR_ALL = 10_000 * Dice.MS;
 

@@ -4,7 +4,7 @@ import io.quorate.agent.postgres.ServersUnderTest;
 import io.quorate.agent.postgres.SyncContract;
 
 /** {@link SimServerPort} under the contract of what commits wait for. */
-class SimSyncTest extends SyncContract {
+public class SimSyncTest extends SyncContract {
     @Override
     protected ServersUnderTest create() {
         return new SimServers();

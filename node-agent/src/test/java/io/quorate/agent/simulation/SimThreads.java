@@ -14,7 +14,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
 /** The threads of one agent in a simulation: {@link Coroutine}s that wait in the time of its process. */
-final class SimThreads implements LoopThreads {
+public final class SimThreads implements LoopThreads {
     private static final long SHORTEST_LOOK = 10 * Dice.MS;
 
     private final SimProcess process;

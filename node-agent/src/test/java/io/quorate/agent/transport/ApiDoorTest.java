@@ -12,7 +12,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.quorate.agent.identity.NodeIdentity;
+import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.ProbeReply;
 import io.quorate.proto.v1.ProbeRequest;

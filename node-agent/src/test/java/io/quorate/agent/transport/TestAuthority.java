@@ -2,10 +2,10 @@ package io.quorate.agent.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.identity.AccessFile;
-import io.quorate.agent.identity.Authority;
-import io.quorate.agent.identity.Caller;
-import io.quorate.agent.identity.NodeIdentity;
+import io.quorate.agent.pki.AccessFile;
+import io.quorate.agent.pki.Authority;
+import io.quorate.agent.pki.Caller;
+import io.quorate.agent.pki.NodeIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,10 +8,10 @@ import static io.quorate.consensus.model.ClusterStates.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Findings;
-import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
-import io.quorate.agent.postgres.UpgradeOrder;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.MajorUpgrade;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class ServerUpgradeTest {
+public class ServerUpgradeTest {
     private static final UpgradeOrder ORDER = UpgradeOrder.toVersion(18, false, true);
     private static final long NEXT_SYSTEM = 77;
 

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** A log of one node that begins with any state, and may lose answers. */
-final class StateLog implements ClusterLog {
+public final class StateLog implements ClusterLog {
     private AppliedState applied;
     private int lost;
 

@@ -8,7 +8,7 @@ import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.Typed;
-import io.quorate.client.cli.invocation.ExitCode;
+import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.AddMemberReply;
 import io.quorate.proto.v1.AddMemberRequest;
 import io.quorate.proto.v1.ChangeMemberReply;

@@ -11,7 +11,7 @@ import io.quorate.client.FakeAgent;
 import io.quorate.client.FakeClusterService;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.Typed;
-import io.quorate.client.cli.invocation.ExitCode;
+import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.FailoverRequest;
 import io.quorate.proto.v1.PauseReply;

@@ -9,7 +9,7 @@ import io.quorate.client.Decisions;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.Typed;
-import io.quorate.client.cli.invocation.ExitCode;
+import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.NodeExplanation;
 import io.quorate.proto.v1.StatusSource;
 import org.junit.jupiter.api.AfterEach;

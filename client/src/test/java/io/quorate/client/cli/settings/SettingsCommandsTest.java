@@ -10,7 +10,7 @@ import io.quorate.client.NodeAnswers;
 import io.quorate.client.SettingsVersions;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.Typed;
-import io.quorate.client.cli.invocation.ExitCode;
+import io.quorate.client.invocation.ExitCode;
 import io.quorate.proto.v1.ChangeSettingsReply;
 import io.quorate.proto.v1.ChangeSettingsRequest;
 import io.quorate.proto.v1.CheckNodeReply;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.postgres.access.DataDirectoryLook;
+import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.StateFile;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

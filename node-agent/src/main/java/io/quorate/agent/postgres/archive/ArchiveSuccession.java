@@ -1,13 +1,12 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.postgres.ArchiveReports;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.TimelineHistory;
-import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;

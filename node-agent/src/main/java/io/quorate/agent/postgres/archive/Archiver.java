@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.WalSegments;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;

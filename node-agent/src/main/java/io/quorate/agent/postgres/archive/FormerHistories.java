@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

@@ -1,13 +1,13 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.TimelineHistory;
-import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.archive.ArchiveProbe.Result;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.archive;
 
-import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;

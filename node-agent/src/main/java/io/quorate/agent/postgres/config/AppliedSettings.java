@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.ConfigText;
+import io.quorate.agent.postgres.datadir.ConfigText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.ConfigText;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.postgres.access.ConfigLine;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.StartOptions;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.datadir.ConfigLine;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.StartOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.ConfigText;
-import io.quorate.agent.postgres.access.UpstreamConfig;
-import io.quorate.agent.postgres.entry.ServerSessions;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.common.LegacyText;
 import java.util.List;
 import java.util.stream.Stream;

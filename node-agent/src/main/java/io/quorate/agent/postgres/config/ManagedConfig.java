@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.config;
 
-import static io.quorate.agent.postgres.access.ConfigText.setting;
+import static io.quorate.agent.postgres.datadir.ConfigText.setting;
 
 import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.access.ConfigText;
-import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.common.LegacyText;
 import java.nio.file.Path;
 import java.util.List;

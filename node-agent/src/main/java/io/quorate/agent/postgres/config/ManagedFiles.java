@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.ConfigText;
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.SettingsCopy;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;

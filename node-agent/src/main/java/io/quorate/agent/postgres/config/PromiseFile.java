@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,22 +1,22 @@
 package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.access.DataIncarnation;
-import io.quorate.agent.postgres.access.HistoryFiles;
-import io.quorate.agent.postgres.access.PostgresPrograms;
-import io.quorate.agent.postgres.access.Problems;
-import io.quorate.agent.postgres.access.Secrets;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.SettingsFiles;
-import io.quorate.agent.postgres.access.SlotMarks;
-import io.quorate.agent.postgres.access.TakenTls;
-import io.quorate.agent.postgres.access.UnfinishedRejoin;
-import io.quorate.agent.postgres.entry.ServerSessions;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileOwner;
-import io.quorate.agent.process.ServerProcesses;
+import io.quorate.agent.postgres.datadir.DataIncarnation;
+import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.SettingsFiles;
+import io.quorate.agent.postgres.datadir.SlotMarks;
+import io.quorate.agent.postgres.datadir.TakenTls;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
+import io.quorate.agent.postgres.session.Secrets;
+import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.agent.postgres.wal.HistoryFiles;
 
 /** The parts that the operations on one server share. */
 public record ServerContext(

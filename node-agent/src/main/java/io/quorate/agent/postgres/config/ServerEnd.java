@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.process.LockFile;
+import io.quorate.agent.os.LockFile;
+import io.quorate.agent.postgres.datadir.Deadline;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.observation.ReceiverState;
 import io.quorate.agent.observation.Replication;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.UpstreamConfig;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;

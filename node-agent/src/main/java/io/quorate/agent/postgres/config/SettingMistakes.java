@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.TextOfFile;
+import io.quorate.agent.postgres.datadir.TextOfFile;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;

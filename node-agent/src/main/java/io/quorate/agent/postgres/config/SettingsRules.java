@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.UpstreamConfig;
-import io.quorate.agent.postgres.entry.ServerSessions;
+import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.util.ArrayList;

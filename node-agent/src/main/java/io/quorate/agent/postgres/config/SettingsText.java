@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.ConfigText;
+import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.consensus.model.SettingsVersion;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.PostgresPrograms;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;

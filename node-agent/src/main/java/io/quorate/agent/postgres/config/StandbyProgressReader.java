@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.observation.StandbyProgress;
-import io.quorate.agent.postgres.access.StandbyName;
+import io.quorate.agent.postgres.session.StandbyName;
 import io.quorate.consensus.model.Lsn;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.access.StandbyName;
+import io.quorate.agent.postgres.session.StandbyName;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;

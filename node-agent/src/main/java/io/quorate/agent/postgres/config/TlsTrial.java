@@ -1,13 +1,13 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.identity.ServerCertificate;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.pki.ServerCertificate;
 import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.process.ProgramRun;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.access.ConfigText;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.SettingsFiles;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.SettingsFiles;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;

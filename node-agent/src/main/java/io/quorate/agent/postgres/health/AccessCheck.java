@@ -2,12 +2,12 @@ package io.quorate.agent.postgres.health;
 
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.TextOfFile;
-import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.entry.RefusedByServer;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.TextOfFile;
+import io.quorate.agent.postgres.session.RefusedByServer;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.health.Activity.Processes;
 import io.quorate.agent.postgres.health.Activity.State;
 import java.math.BigInteger;

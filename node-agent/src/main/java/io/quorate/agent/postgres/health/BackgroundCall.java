@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.postgres.access.Deadline;
+import io.quorate.agent.postgres.datadir.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;

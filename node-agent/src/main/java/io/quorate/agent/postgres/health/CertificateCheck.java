@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.identity.ServerCertificate;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.pki.ServerCertificate;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

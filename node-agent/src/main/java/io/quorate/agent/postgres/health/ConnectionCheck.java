@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.entry.RefusedByServer;
-import io.quorate.agent.postgres.entry.ServerSessions;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.health.Activity.State;
+import io.quorate.agent.postgres.session.RefusedByServer;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;

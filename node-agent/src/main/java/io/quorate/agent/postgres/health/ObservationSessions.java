@@ -1,13 +1,13 @@
 package io.quorate.agent.postgres.health;
 
+import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.postgres.ResponseTimeouts;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.SessionLook;
-import io.quorate.agent.postgres.entry.RefusedByServer;
-import io.quorate.agent.postgres.entry.ServerSessions;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.health.Activity.State;
-import io.quorate.agent.process.DaemonThreads;
+import io.quorate.agent.postgres.session.RefusedByServer;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.consensus.model.WalPosition;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;

@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.health;
 
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.health.Activity.State;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;

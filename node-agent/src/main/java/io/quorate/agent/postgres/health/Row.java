@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.postgres.access.TextOfFile;
+import io.quorate.agent.postgres.datadir.TextOfFile;
 import java.util.List;
 import java.util.Optional;
 

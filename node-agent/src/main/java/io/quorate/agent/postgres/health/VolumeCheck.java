@@ -2,9 +2,9 @@ package io.quorate.agent.postgres.health;
 
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.os.DataVolumes;
+import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.DataVolumes;
-import io.quorate.agent.process.Volume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.access.CommitsBlocked;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.NotBegun;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.entry.RefusedByServer;
+import io.quorate.agent.postgres.datadir.CommitsBlocked;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.SourceLost;
+import io.quorate.agent.postgres.session.RefusedByServer;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

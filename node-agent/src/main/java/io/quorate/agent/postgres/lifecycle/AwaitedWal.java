@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.ServerProcesses;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.ServerProcesses;
+import io.quorate.agent.postgres.datadir.Deadline;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;

@@ -1,14 +1,14 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.StandbyName;
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SyncList;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.progress.Checkpoints;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.StandbyName;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.SyncSet;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.util.List;
 
 /** The server ended at its start because of what stands in its data directory, not because of its surroundings. */

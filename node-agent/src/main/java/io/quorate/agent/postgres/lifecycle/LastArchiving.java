@@ -1,12 +1,12 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.archive.Archiver;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.progress.ServerWork;
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.ProgramRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

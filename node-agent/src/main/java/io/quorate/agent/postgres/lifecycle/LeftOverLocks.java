@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
+import io.quorate.agent.os.LockFile;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.LockFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.ControlData;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.RequiredMinimums;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.sql.SQLException;

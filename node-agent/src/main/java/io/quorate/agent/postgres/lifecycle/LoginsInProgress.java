@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProcessStatus;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;

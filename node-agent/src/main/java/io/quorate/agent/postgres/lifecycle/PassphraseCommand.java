@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.process.ProcessStatus;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.postgres.datadir.Deadline;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.ControlData;
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;

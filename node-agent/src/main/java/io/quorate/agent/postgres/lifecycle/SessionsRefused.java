@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.SettingsFiles;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.SettingsFiles;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Set;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.entry.RefusedByServer;
-import io.quorate.agent.process.LockFile;
+import io.quorate.agent.os.LockFile;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.session.RefusedByServer;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,15 +1,15 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.ConfigText;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsText;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.slots.SlotCopies;
-import io.quorate.agent.postgres.upkeep.PreloadedLibraries;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Matcher;

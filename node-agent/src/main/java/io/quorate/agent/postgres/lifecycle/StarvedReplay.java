@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.common.ProblemCode;
 import java.util.List;
 import org.slf4j.Logger;

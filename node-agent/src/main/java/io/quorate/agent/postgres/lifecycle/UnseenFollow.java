@@ -1,12 +1,12 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.ControlData;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SyncList;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,13 +1,14 @@
 package io.quorate.agent.postgres.local;
 
 import io.quorate.agent.postgres.ServerFigures.PendingRestart;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
 import io.quorate.agent.postgres.config.SettingMistakes;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.monitor.PendingRestarts;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;

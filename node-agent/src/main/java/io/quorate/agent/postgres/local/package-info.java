@@ -1,7 +1,4 @@
-/**
- * The adapter itself, {@link io.quorate.agent.postgres.local.LocalPostgresServer}: the port's operations, the looks at the server, and
- * what is asked of it beside them (settings of all nodes, adoption, release).
- */
+/** Implements the {@link io.quorate.agent.postgres.PostgresServer} port for the PostgreSQL server of this node. */
 @NullMarked
 package io.quorate.agent.postgres.local;
 

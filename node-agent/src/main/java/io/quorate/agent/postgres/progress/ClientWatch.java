@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.progress;
 
-import io.quorate.agent.postgres.access.CommitsBlocked;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProcessStatus;
+import io.quorate.agent.postgres.datadir.CommitsBlocked;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;

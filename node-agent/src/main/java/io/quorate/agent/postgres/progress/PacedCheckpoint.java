@@ -1,13 +1,13 @@
 package io.quorate.agent.postgres.progress;
 
-import io.quorate.agent.postgres.access.ConfigText;
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.progress;
 
-import io.quorate.agent.postgres.access.Deadline;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.progress;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.Problems;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.ProcessWork;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.Problems;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.NotBegun;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * @param wal empty where {@code pg_wal} is a plain directory
  * @param tablespaces by the place that each has on the primary
  */
-record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
+public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     private static final String CLONED = ".cloned-";
     private static final Pattern NAME = Pattern.compile("(.+)\\.cloned-[0-9]{8}T[0-9]{6}\\.[0-9]{3}Z");
 
@@ -30,7 +30,7 @@ record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * @param places of the primary's tablespaces
      * @throws NotBegun when one of them has no place here
      */
-    static CloneLayout of(ServerFiles files, String node, Collection<String> places) throws IOException, NotBegun {
+    public static CloneLayout of(ServerFiles files, String node, Collection<String> places) throws IOException, NotBegun {
         String suffix = CLONED + DirectoryPlaces.timeOfDay();
         Optional<Path> link = walLink(files);
         Optional<Path> wal = link.isPresent() ? Optional.of(besideWal(link.get(), suffix)) : Optional.empty();
@@ -87,7 +87,7 @@ record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     }
 
     /** A name that only a clone gives. */
-    static boolean isNameOfClone(Path directory) {
+    public static boolean isNameOfClone(Path directory) {
         return NAME.matcher(String.valueOf(directory.getFileName())).matches();
     }
 
@@ -111,7 +111,7 @@ record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     }
 
     /** With the right owner: pg_basebackup runs as PostgreSQL's user, who may not write beside them. */
-    void make(DurableFiles writer) throws IOException {
+    public void make(DurableFiles writer) throws IOException {
         for (Path directory : directories()) {
             writer.makeDirectory(directory);
         }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Whether the volumes have room for what is to be copied. Where that cannot be told the copy is tried. */
-final class CloneRoom {
+public final class CloneRoom {
     /** There files may take less room than their sizes say. */
     private static final Set<String> COMPRESSING = Set.of("bcachefs", "btrfs", "f2fs", "zfs");
 
@@ -21,7 +21,7 @@ final class CloneRoom {
     private record Wanted(Path directory, long bytes) {}
 
     /** @param directory need not exist yet */
-    void add(Path directory, long bytes) throws IOException {
+    public void add(Path directory, long bytes) throws IOException {
         Path existing = directory.toAbsolutePath();
         while (Files.notExists(existing) && existing.getParent() != null) {
             existing = existing.getParent();
@@ -30,12 +30,12 @@ final class CloneRoom {
     }
 
     /** What is to stay free counts as needed. */
-    void add(ReservedSpace reserved) throws IOException {
+    public void add(ReservedSpace reserved) throws IOException {
         add(reserved.directory(), reserved.bytes());
     }
 
     /** The volume that has too little, what is needed and what is free there. */
-    Optional<String> shortage() throws IOException {
+    public Optional<String> shortage() throws IOException {
         Map<Object, Wanted> byVolume = new HashMap<>();
         for (Wanted each : wanted) {
             byVolume.merge(

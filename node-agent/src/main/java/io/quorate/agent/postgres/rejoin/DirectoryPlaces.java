@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.OperationFailed;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ public final class DirectoryPlaces {
     }
 
     /** UTC, in names of what is kept aside. */
-    static String timeOfDay() {
+    public static String timeOfDay() {
         return TIME.format(Instant.now());
     }
 

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.Divergence;
+import io.quorate.agent.postgres.wal.Divergence;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

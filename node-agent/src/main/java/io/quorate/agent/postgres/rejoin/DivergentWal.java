@@ -1,16 +1,16 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.ControlData;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.Divergence;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.TimelineHistory;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.SourceWal;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.Divergence;
+import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

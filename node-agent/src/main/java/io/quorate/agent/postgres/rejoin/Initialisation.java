@@ -1,18 +1,18 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.observation.DataDirectory;
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import java.io.IOException;
 import java.util.List;
 
 /** Makes the first data directory of a cluster. */
 public final class Initialisation {
-    /** What {@link io.quorate.agent.postgres.access.UnfinishedRejoin} calls it. */
+    /** What {@link io.quorate.agent.postgres.datadir.UnfinishedRejoin} calls it. */
     public static final String OPERATION = "initdb";
 
     private final ServerContext on;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileTree;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * What rejoins have discarded and nothing has deleted. Copies of WAL live in the state directory, under a quota: the oldest go when
  * it is passed. Whole data directories stand beside the data directory, are counted, and never deleted by the agent.
  */
-final class KeptAside {
+public final class KeptAside {
     private static final Logger LOG = LoggerFactory.getLogger(KeptAside.class);
     private static final Pattern OURS = Pattern.compile("[0-9]{8}T[0-9]{6}\\.[0-9]{3}Z");
 
@@ -49,7 +49,7 @@ final class KeptAside {
         this.quota = quota;
     }
 
-    static KeptAside of(ServerContext on) {
+    public static KeptAside of(ServerContext on) {
         return new KeptAside(on.files(), on.writer(), on.settings().divergentWalQuota());
     }
 
@@ -78,13 +78,13 @@ final class KeptAside {
     }
 
     /** @param bytes empty when nobody has counted them */
-    record Moved(Path place, Optional<Long> bytes) {}
+    public record Moved(Path place, Optional<Long> bytes) {}
 
     long quota() {
         return quota;
     }
 
-    KeptIndex index() {
+    public KeptIndex index() {
         return index;
     }
 
@@ -100,7 +100,7 @@ final class KeptAside {
     }
 
     /** Oldest first. */
-    List<Moved> movedDirectories() throws IOException {
+    public List<Moved> movedDirectories() throws IOException {
         Map<String, Long> sizes = index.movedBytes();
         String prefix = files.beside(".moved-").getFileName() + "";
         Path parent = files.data().getParent();
@@ -181,7 +181,7 @@ final class KeptAside {
     }
 
     /** What cannot be read does not count: PostgreSQL's user may not look into {@code lost+found}, and the server may remove WAL meanwhile. */
-    static long bytesBelow(Path directory) throws IOException {
+    public static long bytesBelow(Path directory) throws IOException {
         return bytesBelow(directory, List.of());
     }
 
@@ -232,7 +232,7 @@ final class KeptAside {
         return found;
     }
 
-    static void remove(Path directory) throws IOException {
+    public static void remove(Path directory) throws IOException {
         FileTree.remove(directory);
     }
 }

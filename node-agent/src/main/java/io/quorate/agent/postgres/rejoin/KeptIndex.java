@@ -2,9 +2,9 @@ package io.quorate.agent.postgres.rejoin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.StateFile;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.StateFile;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** What was kept aside, moved and removed, and when: a line for each, in a file that stays when what it names is gone. */
-final class KeptIndex {
+public final class KeptIndex {
     private static final int MOST_LINES = 1000;
     private static final String MOVED = "moved";
 
@@ -40,7 +40,7 @@ final class KeptIndex {
     }
 
     /** A whole data directory, now under this name. */
-    void moved(Path place, long fileBytes) throws IOException {
+    public void moved(Path place, long fileBytes) throws IOException {
         add(MOVED, String.valueOf(place.getFileName()), fileBytes, "a whole data directory, in " + place);
     }
 

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.Problems;
-import io.quorate.agent.postgres.access.ServerFiles;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;

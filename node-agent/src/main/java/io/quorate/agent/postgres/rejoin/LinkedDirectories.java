@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -11,13 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** What belongs to a data directory and lies elsewhere, behind its links: the WAL, and tablespaces. */
-final class LinkedDirectories {
+public final class LinkedDirectories {
     private static final String TABLESPACES = "pg_tblspc";
 
     private LinkedDirectories() {}
 
     /** Where its links lead, as far as they do. */
-    static List<Path> targets(Path data) throws IOException {
+    public static List<Path> targets(Path data) throws IOException {
         List<Path> targets = new ArrayList<>();
         addTarget(data.resolve(ServerFiles.WAL), targets);
         for (Path link : entries(data.resolve(TABLESPACES), "*")) {
@@ -31,7 +31,7 @@ final class LinkedDirectories {
     }
 
     /** Only its own: a tablespace's place may hold those of other data directories, too. */
-    static List<Path> of(Path data) throws IOException {
+    public static List<Path> of(Path data) throws IOException {
         List<Path> all = new ArrayList<>();
         addTarget(data.resolve(ServerFiles.WAL), all);
         for (Path link : tablespaceLinks(data)) {
@@ -42,7 +42,7 @@ final class LinkedDirectories {
         return all;
     }
 
-    static List<Path> tablespaceLinks(Path data) throws IOException {
+    public static List<Path> tablespaceLinks(Path data) throws IOException {
         return entries(data.resolve(TABLESPACES), "*");
     }
 
@@ -50,14 +50,14 @@ final class LinkedDirectories {
      * Returns the directory that these data have in the location of a tablespace, if it exists. Each major version has its own there (manual,
      * section 70.1). Data of an unknown version are taken to own all of them.
      */
-    static List<Path> inTablespace(Path data, Path link) throws IOException {
+    public static List<Path> inTablespace(Path data, Path link) throws IOException {
         String version =
                 DataDirectoryLook.majorVersion(data).map(number -> number + "_").orElse("");
         return entries(destination(link), "PG_" + version + "*");
     }
 
     /** Returns the target of a link, or the path itself if it is no link. */
-    static Path destination(Path path) throws IOException {
+    public static Path destination(Path path) throws IOException {
         return Files.isSymbolicLink(path) ? target(path) : path;
     }
 

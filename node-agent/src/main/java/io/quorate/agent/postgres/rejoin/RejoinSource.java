@@ -1,13 +1,13 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.NotBegun;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.UpstreamRefusal;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamRefusal;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;

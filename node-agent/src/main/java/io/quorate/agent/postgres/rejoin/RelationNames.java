@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;

@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.Staging;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.Staging;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ public final class RetainedDirectories {
      *
      * @param path without symbolic links
      */
-    record Owned(Path owner, Path path) {}
+    public record Owned(Path owner, Path path) {}
 
     /** Returns whether a replay of {@code CREATE TABLESPACE} could write into a tablespace of other data, because the record names its location. */
     public boolean haveTablespaces() throws IOException {
@@ -45,7 +45,7 @@ public final class RetainedDirectories {
     }
 
     /** Deletes a directory of abandoned data, unless it is or contains a directory that other data own. */
-    void removeUnlessOwned(Path directory) throws IOException {
+    public void removeUnlessOwned(Path directory) throws IOException {
         if (Files.notExists(directory)) {
             return;
         }
@@ -61,7 +61,7 @@ public final class RetainedDirectories {
     }
 
     /** Returns a directory that both this data directory and another one use. */
-    Optional<Owned> sharedWith(Path data) throws IOException {
+    public Optional<Owned> sharedWith(Path data) throws IOException {
         List<Path> own = ownedBy(List.of(data)).stream().map(Owned::path).toList();
         return ownedByOthersThan(data).stream()
                 .filter(other -> own.contains(other.path()))
@@ -69,7 +69,7 @@ public final class RetainedDirectories {
     }
 
     /** Returns a directory of retained data that lies where a link of the present data leads. pg_rewind would delete it. */
-    Optional<Owned> belowLinksOfPresent() throws IOException {
+    public Optional<Owned> belowLinksOfPresent() throws IOException {
         List<Owned> others = ownedByOthersThan(files.data());
         for (Path target : LinkedDirectories.targets(files.data())) {
             Path real = target.toRealPath();
@@ -84,13 +84,13 @@ public final class RetainedDirectories {
     }
 
     /** Returns the data directories that were moved aside, oldest first. */
-    List<Path> moved() throws IOException {
+    public List<Path> moved() throws IOException {
         String prefix = String.valueOf(files.beside(".moved-").getFileName());
         return siblings(sibling -> String.valueOf(sibling.getFileName()).startsWith(prefix));
     }
 
     /** Returns the newest directory of a database system among those that were moved aside. */
-    Optional<Path> copyOf(long system) throws IOException {
+    public Optional<Path> copyOf(long system) throws IOException {
         return moved().stream()
                 .filter(copy -> DataDirectoryLook.systemIdentifier(new ServerFiles(copy, files.state()))
                         .equals(Optional.of(system)))

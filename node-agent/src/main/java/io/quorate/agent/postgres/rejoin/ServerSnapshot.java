@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.StandbyPosition;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.StandbyPosition;
 import io.quorate.consensus.model.WalPosition;
 import java.sql.SQLException;
 import java.time.Duration;

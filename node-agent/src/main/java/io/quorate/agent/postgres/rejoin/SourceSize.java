@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
@@ -11,9 +11,9 @@ import java.util.Optional;
  * How many bytes pg_basebackup will copy, without the WAL. It leaves out the same as {@code basebackup.c}. Counted with the functions that
  * pg_rewind may call on its source, so that the role of the nodes needs no other right.
  */
-final class SourceSize {
+public final class SourceSize {
     /** The main directory, whatever the tablespaces are called. */
-    static final String MAIN = "";
+    public static final String MAIN = "";
 
     private static final String FILES = "WITH RECURSIVE files (path, name, size, isdir) AS ("
             + "SELECT '', name, size, isdir"
@@ -40,7 +40,7 @@ final class SourceSize {
     private SourceSize() {}
 
     /** By the place of each tablespace; those inside of the main directory count with it. */
-    static Map<String, Long> of(ServerSession session) throws SQLException {
+    public static Map<String, Long> of(ServerSession session) throws SQLException {
         session.execute("SET statement_timeout = 0");
         // PostgreSQL takes the functions for costly, and would compile for a second what runs for a tenth of one.
         session.execute("SET jit = off");

@@ -1,14 +1,14 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.ControlData;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionLook;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.lifecycle.ServerStart;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

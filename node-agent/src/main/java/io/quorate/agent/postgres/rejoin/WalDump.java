@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.Divergence;
-import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.wal.Divergence;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.access.Divergence;
+import io.quorate.agent.postgres.wal.Divergence;
 import java.util.List;
 import java.util.Locale;
 
 /** What was discarded, in words for people. */
-final class WalWords {
+public final class WalWords {
     private static final int NAMED = 3;
     private static final String[] UNITS = {"kB", "MB", "GB", "TB"};
     private static final double STEP = 1024;
@@ -51,7 +51,7 @@ final class WalWords {
     }
 
     /** Rounded, for people. */
-    static String size(long bytes) {
+    public static String size(long bytes) {
         if (bytes < STEP) {
             return bytes + " bytes";
         }

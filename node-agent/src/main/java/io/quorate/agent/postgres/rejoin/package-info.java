@@ -1,7 +1,4 @@
-/**
- * A data directory is made, cloned or rewound, and what that discards is kept aside. Start reading at
- * {@link io.quorate.agent.postgres.rejoin.CloneRun} and {@link io.quorate.agent.postgres.rejoin.RewindRun}.
- */
+/** Brings a node back as a standby by a rewind or a clone, and retains the data that this would discard. */
 @NullMarked
 package io.quorate.agent.postgres.rejoin;
 

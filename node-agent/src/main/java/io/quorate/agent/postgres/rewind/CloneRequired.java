@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 
 /** Reports that another attempt to rewind this data directory cannot succeed. */
 public final class CloneRequired extends OperationFailed {

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.access.ControlData;
-import io.quorate.agent.postgres.access.TimelineHistory;
-import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.nio.ByteBuffer;

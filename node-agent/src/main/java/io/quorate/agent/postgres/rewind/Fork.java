@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.access.Divergence;
-import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.wal.Divergence;
+import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;

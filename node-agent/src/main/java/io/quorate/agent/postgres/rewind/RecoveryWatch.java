@@ -1,14 +1,14 @@
 package io.quorate.agent.postgres.rewind;
 
+import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.ControlData;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.Problems.ProgressNote;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.UpstreamRefusal;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProcessStatus;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.Problems.ProgressNote;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamRefusal;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.sql.SQLException;

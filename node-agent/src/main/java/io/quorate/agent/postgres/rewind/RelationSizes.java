@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

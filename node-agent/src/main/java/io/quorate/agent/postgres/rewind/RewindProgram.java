@@ -1,17 +1,17 @@
 package io.quorate.agent.postgres.rewind;
 
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.Problems.ProgressNote;
-import io.quorate.agent.postgres.access.StandbyName;
-import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
-import io.quorate.agent.postgres.access.UpstreamConfig;
-import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.Problems.ProgressNote;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
+import io.quorate.agent.postgres.session.StandbyName;
+import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

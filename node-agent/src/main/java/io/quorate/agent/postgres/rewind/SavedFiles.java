@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.TimelineHistory;
-import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileTree;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.access.Problems.ProgressNote;
-import io.quorate.agent.process.ProgramRun;
-import io.quorate.agent.process.Progress;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Progress;
+import io.quorate.agent.postgres.datadir.Problems.ProgressNote;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
-import io.quorate.agent.postgres.access.WalSegments;
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.EOFException;

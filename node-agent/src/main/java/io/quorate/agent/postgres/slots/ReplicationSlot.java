@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.slots;
 
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.postgres.config.SettingsRules;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;
 import java.sql.SQLException;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.slots;
 
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.WalSegments;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import java.sql.SQLException;
 

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.slots;
 
-import io.quorate.agent.postgres.access.UpstreamConfig;
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.slots;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.slots;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.TimelineHistory;
-import io.quorate.agent.postgres.access.UpstreamConfig;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.rewind.SourceWal;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import java.sql.SQLException;

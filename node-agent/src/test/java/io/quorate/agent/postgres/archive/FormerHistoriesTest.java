@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.access.TimelineHistory;
+import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;

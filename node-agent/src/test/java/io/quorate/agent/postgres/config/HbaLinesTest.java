@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.RawText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.OperationFailed;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileOwner;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;

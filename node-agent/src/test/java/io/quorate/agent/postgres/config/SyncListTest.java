@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.Replication;
 import io.quorate.agent.observation.StandbyProgress;
-import io.quorate.agent.postgres.access.StandbyName;
+import io.quorate.agent.postgres.session.StandbyName;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;

@@ -3,12 +3,12 @@ package io.quorate.agent.postgres.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.SettingsFiles;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.SettingsFiles;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;

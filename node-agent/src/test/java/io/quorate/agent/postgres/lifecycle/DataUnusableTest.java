@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.access.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationFailed;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

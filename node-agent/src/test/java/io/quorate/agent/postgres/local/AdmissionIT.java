@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.postgres.DoubtSteps;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.ServerSession;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;

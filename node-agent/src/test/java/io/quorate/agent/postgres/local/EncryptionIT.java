@@ -2,11 +2,12 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileOwner;
-import io.quorate.agent.process.ProgramRun;
-import io.quorate.agent.process.Programs;
+import io.quorate.agent.reconcile.ServerUpkeep;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.process.ProcessStatus;
-import io.quorate.agent.process.ProgramRun;
-import io.quorate.agent.process.StandInServer;
+import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.StandInServer;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

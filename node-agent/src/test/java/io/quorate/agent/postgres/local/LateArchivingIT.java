@@ -2,9 +2,9 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.access.WalSegments;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileOwner;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

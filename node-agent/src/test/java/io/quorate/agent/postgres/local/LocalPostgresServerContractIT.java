@@ -5,7 +5,7 @@ import io.quorate.agent.postgres.ServersUnderTest;
 import java.io.IOException;
 
 /** {@link LocalPostgresServer} under the contract. */
-class LocalPostgresServerContractIT extends PostgresServerContract {
+public class LocalPostgresServerContractIT extends PostgresServerContract {
     @Override
     protected ServersUnderTest create() throws IOException {
         return RealServers.create();

@@ -5,7 +5,7 @@ import io.quorate.agent.postgres.SyncContract;
 import java.io.IOException;
 
 /** {@link LocalPostgresServer} under the contract of what commits wait for. */
-class LocalSyncContractIT extends SyncContract {
+public class LocalSyncContractIT extends SyncContract {
     @Override
     protected ServersUnderTest create() throws IOException {
         return RealServers.create();

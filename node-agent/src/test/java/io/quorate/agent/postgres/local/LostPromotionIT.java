@@ -2,10 +2,10 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
-import io.quorate.agent.process.FileOwner;
-import io.quorate.agent.process.StandInServer;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
 import java.nio.file.Files;

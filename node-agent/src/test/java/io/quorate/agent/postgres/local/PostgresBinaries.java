@@ -15,7 +15,7 @@ import java.util.List;
  * Finds a PostgreSQL for the tests: of the version that is asked for ({@code mvn verify -Dpostgres.version=18}), else an installed one, on
  * PATH first, else the newest of Debian's directories.
  */
-final class PostgresBinaries {
+public final class PostgresBinaries {
     private static final String VERSION = "QUORATE_LOCAL_POSTGRESQL";
     private static final Path FETCH = Path.of("../deploy/local/fetch-postgresql");
     private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
@@ -27,7 +27,7 @@ final class PostgresBinaries {
         return version.isEmpty() ? installed() : ofVersion(version);
     }
 
-    static Path ofVersion(String version) {
+    public static Path ofVersion(String version) {
         try {
             Process fetch = new ProcessBuilder(FETCH.toString(), version)
                     .redirectError(ProcessBuilder.Redirect.INHERIT)

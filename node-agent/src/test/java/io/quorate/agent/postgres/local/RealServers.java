@@ -2,17 +2,17 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ServersUnderTest;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.process.StandInServer;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Real servers, whose clients each commit one table. */
-record RealServers(TestServers servers, WaitingClients clients) implements ServersUnderTest {
+public record RealServers(TestServers servers, WaitingClients clients) implements ServersUnderTest {
     static RealServers create() throws IOException {
         return new RealServers(TestServers.create(3), new WaitingClients());
     }

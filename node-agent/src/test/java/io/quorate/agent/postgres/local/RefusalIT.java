@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.process.StandInServer;
+import io.quorate.agent.os.StandInServer;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.WalPosition;

@@ -2,7 +2,8 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.process.Programs;
+import io.quorate.agent.os.Programs;
+import io.quorate.agent.postgres.archive.BackedUpServer;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;

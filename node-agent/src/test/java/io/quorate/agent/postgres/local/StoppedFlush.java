@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.Problems;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.entry.ServerSessions;
-import io.quorate.agent.process.StandInServer;
+import io.quorate.agent.os.StandInServer;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
 import java.sql.SQLException;
 import java.time.Duration;
 

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Idle sessions of an application that works as a superuser: as many as the server lets in, those that are kept for superusers as well. */
-final class TakenConnections implements AutoCloseable {
+public final class TakenConnections implements AutoCloseable {
     private static final String NO_CONNECTION_IS_FREE = "53300";
     private static final int VALIDATION_SECONDS = 10;
 
@@ -27,7 +27,7 @@ final class TakenConnections implements AutoCloseable {
     }
 
     /** Those that are not kept for superusers. */
-    static TakenConnections ofClients(TestServer server) throws SQLException, IOException {
+    public static TakenConnections ofClients(TestServer server) throws SQLException, IOException {
         TakenConnections taken = new TakenConnections();
         taken.takeWhatIsFree(server);
         return taken;
@@ -98,7 +98,7 @@ final class TakenConnections implements AutoCloseable {
         }
     }
 
-    boolean areOpen() throws SQLException {
+    public boolean areOpen() throws SQLException {
         for (Connection connection : connections) {
             if (!connection.isValid(VALIDATION_SECONDS)) {
                 return false;

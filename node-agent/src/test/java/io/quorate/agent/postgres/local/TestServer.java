@@ -2,27 +2,32 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.LeftOverPrograms;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
+import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.MajorUpgrade;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.Deadline;
-import io.quorate.agent.postgres.access.Problems;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.access.UnfinishedRejoin;
-import io.quorate.agent.postgres.access.UpstreamConfig;
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.entry.ServerSessions;
-import io.quorate.agent.process.DataDirectoryProcesses;
-import io.quorate.agent.process.LeftOverPrograms;
-import io.quorate.agent.process.ProgramRun;
-import io.quorate.agent.process.Programs;
-import io.quorate.agent.process.ServerProcesses;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
+import io.quorate.agent.postgres.monitor.OwnData;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.agent.reconcile.ServerUpkeep;
+import io.quorate.agent.settings.NodeSettings;
+import io.quorate.agent.upgrade.LocalUpgrade;
+import io.quorate.agent.upgrade.model.MajorUpgrade;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -166,7 +171,7 @@ public final class TestServer {
     }
 
     /** Restarts the agent with other limits for a server that is late. */
-    LocalPostgresServer restartAgent(ResponseTimeouts timeouts) {
+    public LocalPostgresServer restartAgent(ResponseTimeouts timeouts) {
         server.close();
         ServerConfig changed = new ServerConfig(
                 settings.cluster(),

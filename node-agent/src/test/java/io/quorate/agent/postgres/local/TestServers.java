@@ -1,17 +1,17 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.identity.ServerCertificate;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.os.ServerEnd;
+import io.quorate.agent.pki.ServerCertificate;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileOwner;
-import io.quorate.agent.process.ServerEnd;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;
@@ -48,7 +48,7 @@ public final class TestServers implements AutoCloseable {
     public static final Duration OPERATION_LIMIT = Duration.ofSeconds(60);
 
     /** With characters that have a meaning in URIs and files, and one that is no ASCII. */
-    static final String REPLICATION_PASSWORD = "r3plication:s3cret\\w\u00f6rd";
+    public static final String REPLICATION_PASSWORD = "r3plication:s3cret\\w\u00f6rd";
 
     /** Each takes about a second when there is no answer. */
     private static final int MOST_LOOKS = 20;
@@ -79,7 +79,7 @@ public final class TestServers implements AutoCloseable {
     }
 
     /** The same with a certificate for each. */
-    static TestServers encrypted(int count) throws IOException {
+    public static TestServers encrypted(int count) throws IOException {
         return create(count, true);
     }
 
@@ -124,7 +124,7 @@ public final class TestServers implements AutoCloseable {
     }
 
     /** An empty node gets data; that of each further one is another database system's. */
-    void initialise(TestServer node) {
+    public void initialise(TestServer node) {
         try {
             if (hasInitialData) {
                 node.done(node.server().initialise(OPERATION_LIMIT));
@@ -284,7 +284,7 @@ public final class TestServers implements AutoCloseable {
     }
 
     /** One that the server may write to. */
-    static void makeDirectory(Path directory) throws IOException {
+    public static void makeDirectory(Path directory) throws IOException {
         giveToServerUser(Files.createDirectory(directory));
     }
 

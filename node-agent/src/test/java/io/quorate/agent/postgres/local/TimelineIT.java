@@ -3,8 +3,8 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.postgres.access.UpstreamConfig;
-import io.quorate.agent.process.ProgramRun;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;

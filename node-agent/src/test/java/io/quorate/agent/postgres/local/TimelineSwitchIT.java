@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.postgres.access.TimelineHistory;
-import io.quorate.agent.process.FileOwner;
+import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;

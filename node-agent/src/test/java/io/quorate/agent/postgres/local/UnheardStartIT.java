@@ -3,9 +3,9 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.process.ProgramRun;
-import io.quorate.agent.process.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.quorate.agent.postgres.access.DataDirectoryLook;
-import io.quorate.agent.process.RawText;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.ServerSession;
 import io.quorate.agent.postgres.local.TakenSenders;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.process.ProgramRun;
-import io.quorate.agent.process.Programs;
+import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

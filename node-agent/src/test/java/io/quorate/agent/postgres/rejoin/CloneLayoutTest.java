@@ -3,8 +3,8 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.postgres.access.NotBegun;
-import io.quorate.agent.postgres.access.ServerFiles;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

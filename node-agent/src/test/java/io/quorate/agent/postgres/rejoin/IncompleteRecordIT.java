@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
 import io.quorate.agent.postgres.RejoinSteps;
-import io.quorate.agent.postgres.access.WalSegments;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;

@@ -3,15 +3,15 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.RejoinSteps;
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.process.ServerProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;

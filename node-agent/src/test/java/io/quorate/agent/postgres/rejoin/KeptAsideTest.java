@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.access.Divergence;
-import io.quorate.agent.postgres.access.Problems;
-import io.quorate.agent.postgres.access.ServerFiles;
-import io.quorate.agent.process.DurableFiles;
-import io.quorate.agent.process.FileOwner;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.wal.Divergence;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

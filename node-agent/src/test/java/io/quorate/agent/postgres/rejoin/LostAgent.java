@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.access.UnfinishedRejoin;
-import io.quorate.agent.postgres.access.UnfinishedRejoin.Boundary;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * An agent that is lost at a boundary, as by kill -9: its thread goes no step further and cleans up nothing, while what it has started
  * lives on. The thread is parked until the tests' JVM ends.
  */
-final class LostAgent implements UnfinishedRejoin.Hook {
+public final class LostAgent implements UnfinishedRejoin.Hook {
     private static final long PATIENCE_SECONDS = 60;
 
     private final Boundary boundary;

@@ -2,14 +2,14 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.backup.HostileSettings;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.postgres.local.HostileSettings;
+import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.process.ProgramRun;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
 import java.io.RandomAccessFile;

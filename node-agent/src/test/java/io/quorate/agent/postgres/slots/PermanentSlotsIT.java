@@ -3,10 +3,10 @@ package io.quorate.agent.postgres.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.access.ServerSession;
-import io.quorate.agent.postgres.local.NodeSettings;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.settings.NodeSettings;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;

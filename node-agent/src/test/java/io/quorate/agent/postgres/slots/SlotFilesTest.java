@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.process.DurableFiles;
+import io.quorate.agent.os.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

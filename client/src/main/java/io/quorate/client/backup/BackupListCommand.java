@@ -1,0 +1,75 @@
+package io.quorate.client.backup;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.TimeOfDay;
+import io.quorate.client.model.DataNodes;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.GetBackupsReply;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+
+/** Shows what there is to restore. */
+@Command(
+        name = "list",
+        sortOptions = false,
+        description = "Lists the backups in the repository, the oldest first, and which one was proved last.",
+        footer = "  clusterctl backup list")
+final class BackupListCommand implements Callable<Integer> {
+    private static final Duration QUESTION = Duration.ofSeconds(20);
+
+    private final Invocation invocation;
+
+    BackupListCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(client.status(invocation.atLeast(QUESTION)), status -> list(client, status))
+                    .number();
+        }
+    }
+
+    /** Shows the primary's view, because a standby may see another repository. Each node knows only its own verifications. */
+    private ExitCode list(ClusterClient client, ClusterStatus status) {
+        SortedMap<String, Outcome<GetBackupsReply>> answers =
+                client.backups().list(status, new TreeSet<>(DataNodes.names(status)), invocation.atLeast(QUESTION));
+        List<GetBackupsReply> known = answers.values().stream()
+                .filter(Outcome.Done.class::isInstance)
+                .map(done -> ((Outcome.Done<GetBackupsReply>) done).value())
+                .toList();
+        if (known.isEmpty()) {
+            Outcome<GetBackupsReply> failure =
+                    answers.values().stream().findFirst().orElse(new Outcome.Unreached<>("no node has a PostgreSQL"));
+            return invocation.report(failure, unused -> ExitCode.OK);
+        }
+        answers.forEach((node, answer) -> answer.obstacle()
+                .ifPresent(why ->
+                        invocation.progress("clusterctl: warning: " + node + " did not list the backups: " + why)));
+        GetBackupsReply shown = answers.get(status.getPrimary()) instanceof Outcome.Done<GetBackupsReply> primary
+                ? primary.value()
+                : known.get(0);
+        GetBackupsReply proof = known.stream()
+                .filter(answer -> shown.getBackupsList().stream()
+                        .anyMatch(backup -> backup.getLabel().equals(answer.getProvedLabel()) && !backup.getDamaged()))
+                .max(Comparator.comparingLong(GetBackupsReply::getProvedAtMs))
+                .orElse(GetBackupsReply.getDefaultInstance());
+        GetBackupsReply all = shown.toBuilder()
+                .setProvedLabel(proof.getProvedLabel())
+                .setProvedAtMs(proof.getProvedAtMs())
+                .build();
+        var clock = TimeOfDay.clock(invocation.isForPrograms());
+        invocation.result(() -> BackupText.json(all, clock), () -> BackupText.table(all, clock));
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.client.backup;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
+import io.quorate.client.invocation.Timeouts;
+import io.quorate.client.output.ProgressLine;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.RunBackupRequest;
+import io.quorate.proto.v1.UpgradeProgress;
+import java.time.Duration;
+
+/** Has a node make or prove a backup, and tells how far it is. */
+final class BackupRun {
+    private static final Duration LONGEST = Duration.ofDays(2);
+
+    private final Invocation invocation;
+    private final String command;
+    private final Timeouts since = Timeouts.of(LONGEST);
+    private String lastPhase = "done";
+
+    /** @param command as it was typed */
+    BackupRun(Invocation invocation, String command) {
+        this.invocation = invocation;
+        this.command = command;
+    }
+
+    /** Its end is the command's result. */
+    ExitCode on(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
+        return invocation.report(run(client, status, node, request), end -> {
+            long elapsed = since.elapsed().toMillis();
+            invocation.result(() -> BackupText.done(command, lastPhase, elapsed), () -> node + " " + lastPhase + "\n");
+            return ExitCode.OK;
+        });
+    }
+
+    /** More follows. */
+    ExitCode before(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
+        return invocation.report(run(client, status, node, request), end -> ExitCode.OK);
+    }
+
+    private Outcome<UpgradeProgress> run(
+            ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
+        ProgressWait wait = invocation.progressWait(LONGEST);
+        return wait.call(timeout -> client.backups().run(status, node, request, wait.counting(this::tell), timeout));
+    }
+
+    private void tell(UpgradeProgress progress) {
+        if (!progress.getFinished()) {
+            lastPhase = progress.getPhase();
+            invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "backup", progress.getPhase()));
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package io.quorate.client.backup;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.Requester;
+import io.quorate.client.settings.SettingsChange;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.GetBackupsReply;
+import io.quorate.proto.v1.RunBackupRequest;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Turns backups on for the whole cluster, changes how they are made, or turns them off. */
+@Command(
+        name = "setup",
+        sortOptions = false,
+        description = {
+            "Turns on backups with pgBackRest, which has to be installed on each node: the WAL archive, a schedule, and trials to restore.",
+            "What is not given stays as it is. The settings are those of 'clusterctl settings', with names that begin with backup."
+        },
+        footer = {
+            "  clusterctl backup setup --repository /mnt/backups",
+            "  clusterctl backup setup --keep 4 --verify '0 4 * * 6'"
+        })
+public final class BackupSetupCommand implements Callable<Integer> {
+    private static final Duration QUESTION = Duration.ofSeconds(3);
+    private static final Duration LISTING = Duration.ofSeconds(10);
+    private static final Duration CREATION = Duration.ofMinutes(2);
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--repository",
+            paramLabel = "DIRECTORY",
+            description = {
+                "Where the backups go: a directory that all nodes reach and PostgreSQL's user may write to.",
+                "Without it pgBackRest's own file on each node says where the repository is."
+            })
+    private @Nullable String repository;
+
+    @Option(
+            names = "--stanza",
+            paramLabel = "NAME",
+            description = "pgBackRest's name for the cluster. Standard: the cluster's own.")
+    private @Nullable String stanza;
+
+    @Option(
+            names = "--pgbackrest-config",
+            paramLabel = "FILE",
+            description =
+                    "pgBackRest's own file on each node, with S3, SFTP, keys and encryption. Standard: its usual one.")
+    private @Nullable String config;
+
+    @Option(
+            names = "--from-standby",
+            paramLabel = "on|off",
+            description =
+                    "Copy a standby where pgBackRest reaches one: its own file has to name the other nodes. Standard: off.")
+    private @Nullable String fromStandby;
+
+    @Option(
+            names = "--full",
+            paramLabel = "CRONTAB",
+            description = "When to make a full backup. Standard: '0 1 * * 0', Sundays at one.")
+    private @Nullable String full;
+
+    @Option(
+            names = "--incremental",
+            paramLabel = "CRONTAB",
+            description = "When to back up what has changed. Standard: '0 1 * * 1-6'.")
+    private @Nullable String incremental;
+
+    @Option(
+            names = "--verify",
+            paramLabel = "CRONTAB",
+            description = "When to restore the newest one for a trial. Standard: '0 4 * * 0'.")
+    private @Nullable String proof;
+
+    /** The former name of {@code --verify}. */
+    @Option(names = "--proof", paramLabel = "CRONTAB", hidden = true)
+    private @Nullable String formerVerifyOption;
+
+    @Option(
+            names = "--keep",
+            paramLabel = "N",
+            description = {
+                "How many full backups to keep.",
+                "Standard: 2 in a new --repository, else what pgBackRest's own file says."
+            })
+    private @Nullable String keep;
+
+    @Option(
+            names = "--create-stanza",
+            description = {
+                "Create the stanza again after the repository was lost. Check first that the repository is mounted.",
+                "A new repository or stanza name does not need this option."
+            })
+    private boolean createsStanza;
+
+    @Option(names = "--off", description = "Make none any more. The repository and the archive stay as they are.")
+    private boolean isOff;
+
+    @Mixin
+    private final SettingsChange.Options options = new SettingsChange.Options();
+
+    public BackupSetupCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        if (isOff && createsStanza) {
+            throw new ParameterException(spec.commandLine(), "--create-stanza cannot be combined with --off");
+        }
+        if (proof != null && formerVerifyOption != null) {
+            throw new ParameterException(
+                    spec.commandLine(), "--proof is the former name of --verify: specify only --verify");
+        }
+        try (ClusterClient client = invocation.connect()) {
+            Outcome<ClusterStatus> status = invocation.statusFirst(client, QUESTION);
+            return invocation.report(status, known -> setUp(client, known)).number();
+        }
+    }
+
+    private ExitCode setUp(ClusterClient client, ClusterStatus status) {
+        boolean isApplied = !isOff && !options.isDryRun();
+        if (createsStanza && status.getPrimary().isEmpty()) {
+            invocation.progress("clusterctl: refused: there is no primary that could create the stanza");
+            return ExitCode.REFUSED;
+        }
+        ExitCode result = change(client, status.getCluster());
+        if (result == ExitCode.OK && isApplied && createsStanza) {
+            result = createStanza(client, status);
+        }
+        if (result == ExitCode.OK && isApplied && !status.getPrimary().isEmpty()) {
+            client.backups()
+                    .list(status, Set.of(status.getPrimary()), invocation.timeout(LISTING))
+                    .values()
+                    .forEach(this::reportRepository);
+        }
+        return result;
+    }
+
+    private ExitCode createStanza(ClusterClient client, ClusterStatus status) {
+        RunBackupRequest request = RunBackupRequest.newBuilder()
+                .setCreateStanza(true)
+                .setOnlyIfDue(true)
+                .setRequestedBy(Requester.name())
+                .build();
+        return invocation.report(
+                client.backups()
+                        .run(
+                                status,
+                                status.getPrimary(),
+                                request,
+                                progress -> {
+                                    if (!progress.getFinished()) {
+                                        invocation.progress(status.getPrimary() + " " + progress.getPhase());
+                                    }
+                                },
+                                invocation.timeout(CREATION)),
+                end -> ExitCode.OK);
+    }
+
+    /** The settings have been changed at this point, so a repository that is unavailable causes a warning and not a failure. */
+    private void reportRepository(Outcome<GetBackupsReply> answer) {
+        answer.obstacle()
+                .ifPresent(why -> invocation.progress("clusterctl: warning: could not read the repository: " + why));
+        if (answer instanceof Outcome.Done<GetBackupsReply> done
+                && !done.value().getExternalHost().isEmpty()) {
+            invocation.progress("clusterctl: Quorate cannot start backups on repository host "
+                    + done.value().getExternalHost()
+                    + ", because pgBackRest's TLS server accepts no commands. Schedule 'pgbackrest backup' on that host"
+                    + " for the times of --full and --incremental, with --exclude=recovery.signal --exclude=standby.signal,"
+                    + " and configure retention there. Quorate monitors, verifies and restores those backups.");
+        }
+    }
+
+    private ExitCode change(ClusterClient client, String cluster) {
+        Map<String, String> wishes = new TreeMap<>();
+        wish(wishes, BackupSettings.REPOSITORY, repository);
+        wish(wishes, BackupSettings.STANZA, stanza);
+        wish(wishes, BackupSettings.CONFIG, config);
+        wish(wishes, BackupSettings.FROM_STANDBY, fromStandby);
+        wish(wishes, BackupSettings.FULL, full);
+        wish(wishes, BackupSettings.INCREMENTAL, incremental);
+        wish(wishes, BackupSettings.PROOF, proof != null ? proof : formerVerifyOption);
+        wish(wishes, BackupSettings.KEEP, keep);
+        return new SettingsChange(invocation, spec.commandLine(), options).run(client, kept -> {
+            BackupSettings settings = BackupSettings.of(kept.last());
+            return isOff ? settings.off() : settings.with(wishes, cluster);
+        });
+    }
+
+    static void wish(Map<String, String> wishes, String name, @Nullable String value) {
+        if (value != null) {
+            wishes.put(name, value);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package io.quorate.client.backup;
+
+import io.quorate.client.output.JsonText;
+import io.quorate.client.output.TextTable;
+import io.quorate.client.output.TextTable.Cell;
+import io.quorate.client.output.Words;
+import io.quorate.common.ByteText;
+import io.quorate.proto.v1.Backup;
+import io.quorate.proto.v1.GetBackupsReply;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongFunction;
+
+/** {@code clusterctl backup list}: the backups in the repository, the oldest first. */
+public final class BackupText {
+    private static final List<String> HEADINGS = List.of("LABEL", "TYPE", "ENDED", "DATA", "STORED", "REMARK");
+
+    private BackupText() {}
+
+    /** Lines, each ended by a line feed. */
+    public static String table(GetBackupsReply backups, LongFunction<String> clock) {
+        if (backups.getBackupsCount() == 0) {
+            return "no backup yet\n";
+        }
+        TextTable table = new TextTable(HEADINGS, Set.of("DATA", "STORED"));
+        backups.getBackupsList()
+                .forEach(backup -> table.add(List.of(
+                        new Cell(backup.getLabel()),
+                        new Cell(backup.getType()),
+                        new Cell(clock.apply(backup.getEndedAtMs())),
+                        new Cell(ByteText.of(backup.getDatabaseBytes())),
+                        new Cell(ByteText.of(backup.getStoredBytes())),
+                        new Cell(remark(backup)))));
+        String proof = backups.getProvedLabel().isEmpty()
+                ? "No backup in this list was verified: 'clusterctl backup verify' restores the newest for a trial\n"
+                : "Last proved: " + backups.getProvedLabel() + ", " + clock.apply(backups.getProvedAtMs()) + "\n";
+        return table.render() + proof;
+    }
+
+    private static String remark(Backup backup) {
+        if (backup.getDamaged()) {
+            return backup.getDamage().isEmpty() ? "has pages with wrong checksums" : "damaged: " + backup.getDamage();
+        }
+        return backup.getFormer() ? "of replaced data" : "-";
+    }
+
+    /** One object. */
+    public static String json(GetBackupsReply backups, LongFunction<String> clock) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.array("backups", all -> {
+                for (Backup backup : backups.getBackupsList()) {
+                    all.object(each -> write(each, backup, clock));
+                }
+            });
+            boolean isProved = !backups.getProvedLabel().isEmpty();
+            fields.field("proved", Words.orNull(backups.getProvedLabel()));
+            fields.field("proved_at", isProved ? clock.apply(backups.getProvedAtMs()) : null);
+        }));
+    }
+
+    private static void write(JsonText json, Backup backup, LongFunction<String> clock) throws IOException {
+        json.field("label", backup.getLabel());
+        json.field("type", backup.getType());
+        json.field("started_at", clock.apply(backup.getStartedAtMs()));
+        json.field("ended_at", clock.apply(backup.getEndedAtMs()));
+        json.field("database_bytes", backup.getDatabaseBytes());
+        json.field("stored_bytes", backup.getStoredBytes());
+        json.field("damaged", backup.getDamaged());
+        json.field("former", backup.getFormer());
+    }
+
+    /** Of a command that has ended, as one object. */
+    public static String done(String command, String result, long elapsedMs) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("command", command);
+            fields.field("result", result);
+            fields.field("elapsed_ms", elapsedMs);
+        }));
+    }
+}

@@ -1,0 +1,69 @@
+package io.quorate.client.backup;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.Requester;
+import io.quorate.common.status.BackupState;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.NodeState;
+import io.quorate.proto.v1.RunBackupRequest;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+
+/** Proves that the newest backup can be restored. */
+@Command(
+        name = "verify",
+        sortOptions = false,
+        description = {
+            "Proves the newest backup: restores it beside the data of a standby, with all WAL of the archive,",
+            "reads every table, and removes it again. It needs room for a copy of the data."
+        },
+        footer = "  clusterctl backup verify")
+final class BackupVerifyCommand implements Callable<Integer> {
+    private static final Duration QUESTION = Duration.ofSeconds(10);
+
+    private final Invocation invocation;
+
+    BackupVerifyCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(client.status(invocation.atLeast(QUESTION)), status -> prove(client, status))
+                    .number();
+        }
+    }
+
+    private ExitCode prove(ClusterClient client, ClusterStatus status) {
+        boolean isFirst = BackupState.of(status).flatMap(BackupState::backupAge).isEmpty();
+        if (isFirst && !status.getPrimary().isEmpty()) {
+            // The primary may only just have begun it, or not have looked yet.
+            RunBackupRequest first = RunBackupRequest.newBuilder()
+                    .setOnlyIfDue(true)
+                    .setRequestedBy(Requester.name())
+                    .build();
+            ExitCode made =
+                    new BackupRun(invocation, "backup verify").before(client, status, status.getPrimary(), first);
+            if (made != ExitCode.OK) {
+                return made;
+            }
+        }
+        String node = status.getMembersList().stream()
+                .filter(member -> member.getReachable() && !member.getMember().getMaintenanceAsked())
+                .filter(member -> member.getStatus().getState() == NodeState.NODE_STATE_STREAMING)
+                .map(member -> member.getMember().getName())
+                .sorted()
+                .findFirst()
+                .orElse(status.getPrimary());
+        RunBackupRequest request = RunBackupRequest.newBuilder()
+                .setProve(true)
+                .setRequestedBy(Requester.name())
+                .build();
+        return new BackupRun(invocation, "backup verify").on(client, status, node, request);
+    }
+}

@@ -1,0 +1,246 @@
+package io.quorate.client.backup;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.Timeouts;
+import io.quorate.client.output.ProgressLine;
+import io.quorate.common.status.WritablePrimary;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.UpgradeProgress;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Takes the whole cluster back to an earlier state. */
+@Command(
+        name = "restore",
+        sortOptions = false,
+        description = {
+            "Takes the whole cluster back to an earlier state, out of a backup and the WAL archive.",
+            "The backup is copied while clients go on. Then they wait until the WAL is replayed, and the other nodes are cloned anew.",
+            "Whatever fails leaves the present data in use. They stay beside the restored ones; --undo returns to them."
+        },
+        footer = {
+            "  clusterctl restore --to '2026-12-23 07:33:11+00' --dry-run",
+            "  clusterctl restore --to name:before_migration",
+            "  clusterctl restore --undo"
+        })
+public final class RestoreCommand implements Callable<Integer> {
+    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration FAILOVER = Duration.ofMinutes(1);
+    private static final Duration CHECK = Duration.ofMinutes(5);
+    private static final Duration LONGEST = Duration.ofDays(4);
+
+    private final Invocation invocation;
+    private final Set<String> told = new HashSet<>();
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--to",
+            paramLabel = "STATE",
+            description = {
+                "latest: all that the primary has logged.",
+                "A time: what was committed before it, such as '2026-12-23 07:33:11'. Without an offset from UTC it is one of this machine.",
+                "A label of 'clusterctl backup list': the end of that backup.",
+                "lsn:LSN or xid:ID: the state just before that WAL location, or before that transaction committed.",
+                "name:NAME: a restore point of pg_create_restore_point.",
+                "Default: latest."
+            })
+    private String wish = WantedState.LATEST;
+
+    @Option(names = "--inclusive", description = "Also replay the transaction of xid:ID, or the record at lsn:LSN.")
+    private boolean isInclusive;
+
+    @Option(
+            names = "--timeline",
+            paramLabel = "NUMBER",
+            description = "Follow this timeline. Default: the one on which the cluster was at the target.")
+    private @Nullable String timeline;
+
+    @Option(
+            names = "--backup",
+            paramLabel = "LABEL",
+            description =
+                    "Start from this backup, even if it is damaged. Default: the newest undamaged one that leads to the target.")
+    private @Nullable String backup;
+
+    @Option(
+            names = "--undo",
+            description =
+                    "Return to the data that the last restore replaced. What was written since the restore is lost.")
+    private boolean isUndo;
+
+    @Mixin
+    private final StepOptions steps = new StepOptions();
+
+    public RestoreCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        if (isUndo) {
+            return new RestoreUndo(invocation, spec, steps).run().number();
+        }
+        RestoreTarget wanted = target();
+        boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
+        try (ClusterClient client = invocation.connect()) {
+            Trial trial = withPrimary(client, wanted);
+            return invocation
+                    .report(trial.status(), status -> restore(client, status, trial.check(), wanted, mustAsk))
+                    .number();
+        }
+    }
+
+    private RestoreTarget target() {
+        WantedState state;
+        try {
+            state = WantedState.parse(wish, ZoneId.systemDefault());
+        } catch (IllegalArgumentException wrong) {
+            throw new ParameterException(spec.commandLine(), "--to: " + wrong.getMessage(), wrong);
+        }
+        try {
+            return RestoreTarget.of(state, isInclusive, Optional.ofNullable(timeline), Optional.ofNullable(backup));
+        } catch (IllegalArgumentException wrong) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
+        }
+    }
+
+    /** @param check what the primary of that status says of it */
+    private record Trial(Outcome<ClusterStatus> status, Outcome<UpgradeProgress> check) {
+        boolean lacksPrimary() {
+            return status instanceof Outcome.Done && check instanceof Outcome.Unreached;
+        }
+    }
+
+    /** The lease of a primary that is out of reach has to end first: then nothing writes but the next one. */
+    private Trial withPrimary(ClusterClient client, RestoreTarget wanted) {
+        Timeouts patience = Timeouts.of(invocation.timeout(FAILOVER));
+        Trial trial = trial(client, wanted);
+        if (trial.lacksPrimary()) {
+            invocation.progress("waiting for a primary that answers");
+        }
+        while (trial.lacksPrimary() && patience.rest()) {
+            trial = trial(client, wanted);
+        }
+        return trial;
+    }
+
+    private Trial trial(ClusterClient client, RestoreTarget wanted) {
+        Outcome<ClusterStatus> status = client.status(invocation.atLeast(QUESTION));
+        if (!(status instanceof Outcome.Done<ClusterStatus> done) || !hasPrimary(done.value())) {
+            return new Trial(
+                    status,
+                    new Outcome.Unreached<>(
+                            "there is no primary. Where no node can become one, found the cluster anew on the backup: 'quorate-agent restore'"));
+        }
+        Timeouts since = Timeouts.of(CHECK);
+        // The agent lists the whole repository, which can take longer than any fixed limit.
+        Outcome<UpgradeProgress> check = invocation
+                .progressWaitAtLeast(wanted.needsSearch() ? LONGEST : CHECK)
+                .call(
+                        client,
+                        done.value().getPrimary(),
+                        timeout -> client.upgrade(
+                                done.value(), wanted.request(true), progress -> tell(progress, since), timeout));
+        if (check instanceof Outcome.Invalid<UpgradeProgress> invalid && wanted.needsCurrentAgent()) {
+            return new Trial(
+                    status,
+                    new Outcome.Refused<>("the agent of " + done.value().getPrimary()
+                            + " does not support this target or its options (it answered: " + invalid.reason()
+                            + "). Install the current version of Quorate on that node"));
+        }
+        return new Trial(status, check);
+    }
+
+    private static boolean hasPrimary(ClusterStatus status) {
+        return WritablePrimary.isEstablished(status)
+                && status.getMembersList().stream()
+                        .anyMatch(member -> member.getReachable()
+                                && member.getMember().getName().equals(status.getPrimary()));
+    }
+
+    private ExitCode restore(
+            ClusterClient client,
+            ClusterStatus status,
+            Outcome<UpgradeProgress> check,
+            RestoreTarget wanted,
+            boolean mustAsk) {
+        return invocation.report(check, possible -> {
+            RestoreText plan = new RestoreText(possible.getRestore(), possible.getWarningsList(), RestoreCommand::time);
+            if (steps.isDryRun()) {
+                invocation.result(
+                        () -> plan.json("possible", 0),
+                        () -> wanted.describe() + " can be restored (nothing was changed)\n" + plan.warningLines());
+                return ExitCode.OK;
+            }
+            if (mustAsk
+                    && !Confirmation.isGiven(
+                            invocation,
+                            "Take cluster " + status.getCluster() + " back to " + wanted.describe()
+                                    + "? Clients lose what was written after it, including what they write from now on.")) {
+                return ExitCode.REFUSED;
+            }
+            return restore(client, status, wanted.from(possible.getRestore().getBackup()), plan.warnings());
+        });
+    }
+
+    private ExitCode restore(ClusterClient client, ClusterStatus status, RestoreTarget wanted, List<String> announced) {
+        Timeouts since = Timeouts.of(invocation.timeout(LONGEST));
+        return invocation.report(
+                invocation
+                        .progressWait(LONGEST)
+                        .call(
+                                client,
+                                status.getPrimary(),
+                                timeout -> client.upgrade(
+                                        status, wanted.request(false), progress -> tell(progress, since), timeout)),
+                last -> {
+                    long elapsed = since.elapsed().toMillis();
+                    RestoreText text = new RestoreText(
+                            last.getRestore(),
+                            Stream.concat(announced.stream(), last.getWarningsList().stream())
+                                    .distinct()
+                                    .toList(),
+                            RestoreCommand::time);
+                    invocation.result(
+                            () -> text.json("restored", elapsed),
+                            () -> ProgressLine.of(elapsed, "restored", status.getPrimary() + " takes writes")
+                                    + "\n" + text.result()
+                                    + "The other nodes clone it anew ('clusterctl wait --for healthy' waits for them).\n"
+                                    + "The data of before are kept beside the restored ones: 'clusterctl restore --undo' returns to them.\n");
+                    return ExitCode.OK;
+                });
+    }
+
+    private static String time(long microseconds) {
+        return Instant.EPOCH.plus(microseconds, ChronoUnit.MICROS).toString();
+    }
+
+    private void tell(UpgradeProgress progress, Timeouts since) {
+        // The check comes twice: before the question, and with the restore.
+        if (!progress.getFinished() && told.add(progress.getPhase())) {
+            invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "restore", progress.getPhase()));
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.quorate.client.backup;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.Requester;
+import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.TimeOfDay;
+import io.quorate.client.invocation.Timeouts;
+import io.quorate.client.output.ProgressLine;
+import io.quorate.client.output.RetainedText;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.RetainedData;
+import io.quorate.proto.v1.UpgradeProgress;
+import io.quorate.proto.v1.UpgradeServerRequest;
+import java.time.Duration;
+import java.util.Set;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+
+/** Runs {@code clusterctl restore --undo}, which returns the cluster to the data that a restore has retained. */
+final class RestoreUndo {
+    private static final Duration STATUS = Duration.ofSeconds(10);
+    private static final Duration CHECK = Duration.ofMinutes(5);
+    private static final Duration LONGEST = Duration.ofDays(1);
+
+    /** Every other option of the command itself selects what to restore. */
+    private static final Set<String> COMPATIBLE = Set.of("--undo", "--dry-run", "--yes");
+
+    private final Invocation invocation;
+    private final CommandSpec spec;
+    private final StepOptions steps;
+
+    RestoreUndo(Invocation invocation, CommandSpec spec, StepOptions steps) {
+        this.invocation = invocation;
+        this.spec = spec;
+        this.steps = steps;
+    }
+
+    ExitCode run() {
+        for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+            if (!option.inherited() && !COMPATIBLE.contains(option.longestName())) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        "--undo cannot be combined with " + option.longestName()
+                                + ": it returns to the data that the last restore replaced");
+            }
+        }
+        boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
+        try (ClusterClient client = invocation.connect()) {
+            return invocation.report(
+                    client.status(invocation.atLeast(STATUS)),
+                    status -> invocation.report(
+                            check(client, status), checked -> confirm(client, status, checked, mustAsk)));
+        }
+    }
+
+    private Outcome<UpgradeProgress> check(ClusterClient client, ClusterStatus status) {
+        if (status.getPrimary().isEmpty()) {
+            return new Outcome.Refused<>("the restore cannot be undone: there is no primary");
+        }
+        Outcome<UpgradeProgress> answer =
+                client.upgrade(status, request().setDryRun(true).build(), progress -> {}, invocation.atLeast(CHECK));
+        if (answer instanceof Outcome.Invalid<UpgradeProgress> invalid) {
+            // An earlier agent ignores the field, and finds that the request asks for nothing.
+            return new Outcome.Refused<>(
+                    "the agent of " + status.getPrimary() + " does not support --undo (it answered: " + invalid.reason()
+                            + "). Install the current version of Quorate on that node");
+        }
+        return answer.then(last -> last.hasReturnsTo()
+                ? new Outcome.Done<>(last)
+                : new Outcome.Refused<>("the agent of " + status.getPrimary() + " did not report any retained data"));
+    }
+
+    private ExitCode confirm(ClusterClient client, ClusterStatus status, UpgradeProgress checked, boolean mustAsk) {
+        RetainedData data = checked.getReturnsTo();
+        RestoreUndoText text = new RestoreUndoText(status.getPrimary(), data, TimeOfDay.clock(true));
+        String consequences =
+                new RetainedText(status.getPrimary(), data, TimeOfDay.clock(true)).consequences() + warnings(checked);
+        if (steps.isDryRun()) {
+            invocation.result(
+                    () -> text.undoJson(true, checked.getWarningsList(), 0),
+                    () -> "the restore can be undone (nothing was changed)\n" + consequences);
+            return ExitCode.OK;
+        }
+        if (!mustAsk) {
+            consequences.lines().forEach(invocation::progress);
+        } else if (!Confirmation.isGiven(
+                invocation, consequences + "Undo the restore of cluster " + status.getCluster() + "?")) {
+            return ExitCode.REFUSED;
+        }
+        // Another restore may finish while the question is open.
+        UpgradeServerRequest request =
+                request().setExpectedSystem(data.getSystemIdentifier()).build();
+        Timeouts since = Timeouts.of(invocation.timeout(LONGEST));
+        Outcome<UpgradeProgress> outcome = invocation
+                .progressWait(LONGEST)
+                .call(
+                        client,
+                        status.getPrimary(),
+                        timeout -> client.upgrade(status, request, progress -> print(progress, since), timeout));
+        return invocation.report(outcome, last -> {
+            long elapsed = since.elapsed().toMillis();
+            invocation.result(
+                    () -> text.undoJson(false, last.getWarningsList(), elapsed),
+                    () -> text.undone(elapsed) + warnings(last));
+            return ExitCode.OK;
+        });
+    }
+
+    private static String warnings(UpgradeProgress last) {
+        return last.getWarningsList().stream()
+                .map(text -> "warning: " + text + "\n")
+                .collect(Collectors.joining());
+    }
+
+    private static UpgradeServerRequest.Builder request() {
+        return UpgradeServerRequest.newBuilder()
+                .setUndoRestore(true)
+                .setShowsWarnings(true)
+                .setRequestedBy(Requester.name());
+    }
+
+    private void print(UpgradeProgress progress, Timeouts since) {
+        if (!progress.getFinished()) {
+            invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "undo", progress.getPhase()));
+        }
+    }
+}

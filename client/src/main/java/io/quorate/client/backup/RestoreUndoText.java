@@ -1,0 +1,43 @@
+package io.quorate.client.backup;
+
+import io.quorate.client.output.JsonText;
+import io.quorate.client.output.ProgressLine;
+import io.quorate.proto.v1.RetainedData;
+import java.util.List;
+import java.util.function.LongFunction;
+
+/** Formats the result of {@code clusterctl restore --undo}. */
+public final class RestoreUndoText {
+    private final String node;
+    private final RetainedData data;
+    private final String stoppedAt;
+
+    /** @param time formats milliseconds since the epoch */
+    public RestoreUndoText(String node, RetainedData data, LongFunction<String> time) {
+        this.stoppedAt = time.apply(data.getStoppedAtMs());
+        this.node = node;
+        this.data = data;
+    }
+
+    /** Returns the report of a completed {@code restore --undo}, ended by a line feed. */
+    public String undone(long elapsedMs) {
+        return ProgressLine.of(elapsedMs, "undone", node + " accepts writes") + "\nThe cluster has its state of "
+                + stoppedAt + " again. The restored data are retained on " + node
+                + " ('clusterctl status' names the directory).\n"
+                + "The standbys are being cloned ('clusterctl wait --for healthy' waits for them).\n";
+    }
+
+    /** Returns the JSON object of {@code restore --undo}. */
+    public String undoJson(boolean isDryRun, List<String> warnings, long elapsedMs) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("command", "restore");
+            fields.field("result", isDryRun ? "possible" : "undone");
+            fields.field("undo", true);
+            fields.field("node", node);
+            fields.field("directory", data.getPath());
+            fields.field("returns_to", stoppedAt);
+            fields.texts("warnings", warnings);
+            fields.field("elapsed_ms", elapsedMs);
+        }));
+    }
+}

@@ -1,0 +1,154 @@
+package io.quorate.client.detach;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
+import io.quorate.client.invocation.Requester;
+import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.Timeouts;
+import io.quorate.proto.v1.CheckNodeReply;
+import io.quorate.proto.v1.ClusterRelease;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.DiskFigures;
+import io.quorate.proto.v1.ReleaseRequest;
+import io.quorate.proto.v1.StatusSource;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Gives the cluster back to its owner. */
+@Command(
+        name = "detach",
+        sortOptions = false,
+        description = {
+            "Ends the cluster: the primary's data become those of an ordinary PostgreSQL.",
+            "All other nodes stay read-only. Clients cannot write until you have started that server."
+        },
+        footer = {"  clusterctl detach --dry-run", "  clusterctl detach", "  clusterctl detach --cancel"})
+public final class ReleaseCommand implements Callable<Integer> {
+    private static final Duration QUESTION = Duration.ofSeconds(10);
+    /** Limits the time without progress. The primary gives up on its shutdown after a minute without progress. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--cancel", description = "Have the cluster go on. Possible until the primary has stopped.")
+    private boolean isCancelled;
+
+    @Mixin
+    private final StepOptions steps = new StepOptions();
+
+    public ReleaseCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        if (isCancelled && steps.isDryRun()) {
+            throw new ParameterException(spec.commandLine(), "--cancel and --dry-run do not go together");
+        }
+        boolean mustAsk = !isCancelled && Confirmation.isNeeded(invocation, spec.commandLine(), steps);
+        try (ClusterClient client = invocation.connect()) {
+            return (isCancelled ? cancel(client) : release(client, mustAsk)).number();
+        }
+    }
+
+    private ExitCode cancel(ClusterClient client) {
+        return invocation.report(
+                client.release(request().setCancel(true).build(), invocation.timeout(QUESTION)), reply -> {
+                    invocation.result(ReleaseText::jsonOfCancel, ReleaseText::cancelled);
+                    return ExitCode.OK;
+                });
+    }
+
+    private ExitCode release(ClusterClient client, boolean mustAsk) {
+        Outcome<ClusterRelease> possible = client.release(
+                        request().setDryRun(true).build(), invocation.atLeast(QUESTION))
+                .map(reply -> reply.getRelease());
+        return invocation.report(
+                possible,
+                release -> invocation.report(
+                        client.status(invocation.atLeast(QUESTION)),
+                        status -> release(client, status, release, mustAsk)));
+    }
+
+    private ExitCode release(ClusterClient client, ClusterStatus status, ClusterRelease planned, boolean mustAsk) {
+        Optional<String> directory = directory(client, status, planned.getHolder());
+        if (steps.isDryRun()) {
+            invocation.result(
+                    () -> ReleaseText.json(planned, directory, true, 0),
+                    () -> ReleaseText.plan(status, planned, directory)
+                            + "This is possible (dry run, nothing was changed).\n");
+            return ExitCode.OK;
+        }
+        invocation.progress(ReleaseText.plan(status, planned, directory).stripTrailing());
+        if (mustAsk && !Confirmation.isGiven(invocation, "End cluster " + status.getCluster() + "?")) {
+            return ExitCode.REFUSED;
+        }
+        Timeouts patience = Timeouts.of(invocation.timeout(TIMEOUT));
+        return invocation.report(
+                client.release(request().build(), invocation.atLeast(QUESTION)),
+                begun -> await(client, begun.getRelease(), directory, patience));
+    }
+
+    private static ReleaseRequest.Builder request() {
+        return ReleaseRequest.newBuilder().setRequestedBy(Requester.name());
+    }
+
+    /** Where the data lie, as far as the agent tells. */
+    private Optional<String> directory(ClusterClient client, ClusterStatus status, String node) {
+        return client.check(status, node, invocation.atLeast(QUESTION)) instanceof Outcome.Done<CheckNodeReply> done
+                ? done.value().getDisksList().stream()
+                        .filter(disk -> disk.getUse().equals("data"))
+                        .map(DiskFigures::getPath)
+                        .findFirst()
+                : Optional.empty();
+    }
+
+    /** The agents leave soon after the end: who asks too late gets no answer. */
+    private ExitCode await(ClusterClient client, ClusterRelease begun, Optional<String> directory, Timeouts patience) {
+        ClusterRelease seen = begun;
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
+        boolean isKnown;
+        do {
+            Optional<ClusterStatus> now =
+                    client.status(invocation.atLeast(QUESTION)) instanceof Outcome.Done<ClusterStatus> done
+                            ? Optional.of(done.value())
+                            : Optional.empty();
+            // A node that was absent knows nothing of a release, nor of its end.
+            isKnown = now.filter(status -> status.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
+                    .isPresent();
+            if (isKnown && !now.orElseThrow().hasRelease()) {
+                invocation.progress("clusterctl: somebody has cancelled the release: the cluster goes on");
+                return ExitCode.REFUSED;
+            }
+            seen = now.filter(ClusterStatus::hasRelease)
+                    .map(ClusterStatus::getRelease)
+                    .orElse(seen);
+            now.ifPresent(status -> wait.observe(status, begun.getHolder()));
+        } while (!seen.getIsFinished() && wait.rest());
+        return tell(seen, isKnown, directory, patience);
+    }
+
+    private ExitCode tell(ClusterRelease last, boolean isKnown, Optional<String> directory, Timeouts patience) {
+        long elapsedMs = patience.elapsed().toMillis();
+        invocation.result(
+                () -> ReleaseText.json(last, directory, false, elapsedMs),
+                () -> isKnown || last.getIsFinished()
+                        ? ReleaseText.result(last, directory, elapsedMs)
+                        : ReleaseText.notKnown(last, elapsedMs));
+        return last.getIsFinished() ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
+    }
+}

@@ -1,0 +1,14 @@
+package io.quorate.client.invocation;
+
+import java.time.Duration;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** Reads a {@link TypedTime} for picocli. */
+public final class DurationConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+        return TypedTime.parse(text)
+                .orElseThrow(() -> new TypeConversionException("'" + text + "', expected " + TypedTime.ALLOWED));
+    }
+}

@@ -1,0 +1,39 @@
+package io.quorate.client.invocation;
+
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** The form of the result on stdout. */
+enum OutputFormat {
+    TABLE,
+    JSON,
+    YAML;
+
+    /** @return empty when it is none of the three words */
+    static Optional<OutputFormat> parse(String text) {
+        return switch (text) {
+            case "table" -> Optional.of(TABLE);
+            case "json" -> Optional.of(JSON);
+            case "yaml" -> Optional.of(YAML);
+            default -> Optional.empty();
+        };
+    }
+
+    /** What a shell may complete. */
+    static final class Names extends Candidates {
+        Names() {
+            super(List.of("table", "json", "yaml"));
+        }
+    }
+
+    /** Reads what was typed. */
+    static final class Converter implements ITypeConverter<OutputFormat> {
+        @Override
+        public OutputFormat convert(String text) {
+            return parse(text)
+                    .orElseThrow(() -> new TypeConversionException("'" + text + "', expected table, json or yaml"));
+        }
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * What every command shares: global options, argument converters, the terminal, confirmation prompts and exit codes.
+ * Start reading at {@link io.quorate.client.invocation.Invocation}.
+ */
+@NullMarked
+package io.quorate.client.invocation;
+
+import org.jspecify.annotations.NullMarked;

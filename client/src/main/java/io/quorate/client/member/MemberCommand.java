@@ -1,0 +1,41 @@
+package io.quorate.client.member;
+
+import io.quorate.client.invocation.Invocation;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Who belongs to the cluster: only the commands below it do anything. */
+@Command(
+        name = "member",
+        sortOptions = false,
+        description = "Takes nodes into the cluster and out of it, and says what part each has to play.",
+        synopsisSubcommandLabel = "COMMAND",
+        footer = {"  clusterctl member list", "  clusterctl member add n4 --host db4"})
+public final class MemberCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private MemberCommand() {}
+
+    public static CommandLine of(Invocation invocation) {
+        return new CommandLine(new MemberCommand())
+                .addSubcommand(new MemberListCommand(invocation))
+                .addSubcommand(new MemberSetCommand(invocation))
+                .addSubcommand(new MemberAddCommand(invocation))
+                .addSubcommand(new MemberInviteCommand(invocation))
+                .addSubcommand(new MemberReplaceCommand(invocation))
+                .addSubcommand(new MemberRemoveCommand(invocation));
+    }
+
+    @Override
+    public Integer call() {
+        throw new ParameterException(
+                spec.commandLine(),
+                "no command given, expected one of "
+                        + String.join(", ", spec.subcommands().keySet()));
+    }
+}

@@ -1,0 +1,59 @@
+package io.quorate.client.member;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.NodeNameConverter;
+import io.quorate.client.invocation.Requester;
+import io.quorate.proto.v1.InviteMemberRequest;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** The line that makes a node of a machine, for a member that has not joined yet. */
+@Command(
+        name = "invite",
+        sortOptions = false,
+        description = {
+            "Prints the line that makes a node of its machine, for a member that has been added or replaced and has not joined yet.",
+            "Whoever has it gets the cluster's passwords and keys, until the node has joined or the next day has ended."
+        },
+        footer = "  clusterctl member invite n4")
+final class MemberInviteCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final Invocation invocation;
+
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Its name.")
+    private String node = "";
+
+    MemberInviteCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return invite(invocation, client, node, line -> MemberText.invitedJson(node, line))
+                    .number();
+        }
+    }
+
+    /** @param json for programs, with the line */
+    static ExitCode invite(Invocation invocation, ClusterClient client, String node, UnaryOperator<String> json) {
+        InviteMemberRequest request = InviteMemberRequest.newBuilder()
+                .setNode(node)
+                .setRequestedBy(Requester.name())
+                .build();
+        return invocation.report(client.inviteMember(request, invocation.timeout(TIMEOUT)), reply -> {
+            String line = "quorate-agent join " + reply.getEndpoint() + " " + reply.getInvitation();
+            invocation.result(() -> json.apply(line), () -> line + "\n");
+            invocation.progress(
+                    "Run this on the machine of " + node + ", then start its agent. Until it has joined, treat the line"
+                            + " like a password: it gives the cluster's secrets away");
+            return ExitCode.OK;
+        });
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.client.member;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.NodeNameConverter;
+import io.quorate.client.invocation.Requester;
+import io.quorate.proto.v1.RemoveMemberRequest;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Takes a node out of the cluster. */
+@Command(
+        name = "remove",
+        sortOptions = false,
+        description = {
+            "Takes a node out of the cluster. Stop its agent and its PostgreSQL first.",
+            "Its data stays where it is; to come back the node is added as a new one."
+        },
+        footer = "  clusterctl member remove n3")
+final class MemberRemoveCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final Invocation invocation;
+
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Its name.")
+    private String node = "";
+
+    @Option(names = "--dry-run", description = "Only check whether it is possible.")
+    private boolean isDryRun;
+
+    MemberRemoveCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        RemoveMemberRequest request = RemoveMemberRequest.newBuilder()
+                .setNode(node)
+                .setRequestedBy(Requester.name())
+                .setDryRun(isDryRun)
+                .build();
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(client.removeMember(request, invocation.timeout(TIMEOUT)), done -> {
+                        invocation.result(
+                                () -> MemberText.removedJson(node, isDryRun), () -> MemberText.removed(node, isDryRun));
+                        return ExitCode.OK;
+                    })
+                    .number();
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package io.quorate.client.member;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.NodeNameConverter;
+import io.quorate.client.invocation.Requester;
+import io.quorate.proto.v1.AddMemberRequest;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Member;
+import io.quorate.proto.v1.MemberStatus;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Takes a node in anew whose disks are lost. */
+@Command(
+        name = "replace",
+        sortOptions = false,
+        description = {
+            "Lets a node whose Raft log or disks are lost join again, under its name and at its addresses.",
+            "Another machine gets a name of its own: 'clusterctl member add NEW --in-place-of NODE'."
+        },
+        footer = "  clusterctl member replace n3")
+final class MemberReplaceCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Its name.")
+    private String node = "";
+
+    @Option(names = "--dry-run", description = "Only check whether it is possible.")
+    private boolean isDryRun;
+
+    MemberReplaceCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(invocation.statusFirst(client, TIMEOUT), status -> replace(client, status))
+                    .number();
+        }
+    }
+
+    private ExitCode replace(ClusterClient client, ClusterStatus status) {
+        Optional<Member> lost = status.getMembersList().stream()
+                .map(MemberStatus::getMember)
+                .filter(member -> member.getName().equals(node))
+                .findFirst();
+        if (lost.isEmpty()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "'" + node + "' is no member; members are "
+                            + String.join(
+                                    ", ",
+                                    status.getMembersList().stream()
+                                            .map(member -> member.getMember().getName())
+                                            .toList()));
+        }
+        AddMemberRequest request = AddMemberRequest.newBuilder()
+                .setMember(lost.get())
+                .setInPlaceOf(node)
+                .setRequestedBy(Requester.name())
+                .setDryRun(isDryRun)
+                .build();
+        Outcome<Member> outcome = client.addMember(request, invocation.timeout(TIMEOUT));
+        return invocation.report(outcome, member -> {
+            invocation.result(() -> MemberText.json(member, isDryRun), () -> MemberText.added(member, isDryRun));
+            return ExitCode.OK;
+        });
+    }
+}

@@ -1,0 +1,172 @@
+package io.quorate.client.member;
+
+import io.quorate.client.output.JsonText;
+import io.quorate.client.output.TextTable;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Member;
+import io.quorate.proto.v1.MemberKind;
+import io.quorate.proto.v1.MemberStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** What {@code clusterctl member add}, {@code replace} and {@code remove} came to. */
+public final class MemberText {
+    private static final String NONE = "-";
+
+    private MemberText() {}
+
+    /** What comes next, in lines that are each ended by a line feed. */
+    public static String added(Member member, boolean isDryRun) {
+        if (isDryRun) {
+            return member.getName() + " can be added; nothing was changed\n";
+        }
+        return member.getName() + " may join\n"
+                + "On its machine: quorate-agent join --endpoints HOST:PORT of a member's agent, then start the agent.\n"
+                + "If its configuration or the secrets are not there: the line that 'clusterctl member invite "
+                + member.getName()
+                + "' prints.\n";
+    }
+
+    public static String removed(String node, boolean isDryRun) {
+        return isDryRun
+                ? node + " can be removed; nothing was changed\n"
+                : node + " is no member any more; its data is left where it is\n";
+    }
+
+    /**
+     * One line for each thing that is to know.
+     *
+     * @param missing what keeps maintenance from beginning
+     */
+    public static String set(Member member, boolean isDryRun, Optional<String> missing) {
+        String name = member.getName();
+        StringBuilder lines = new StringBuilder(name)
+                .append(isDryRun ? " would have" : " has")
+                .append(" priority ")
+                .append(member.getPriority())
+                .append(member.getPriority() == 0 ? " (never chosen)" : "")
+                .append(member.getNeverAcknowledges() ? "; no write waits for it\n" : "; writes may wait for it\n");
+        if (member.getMaintenanceAsked()) {
+            lines.append(missing.map(what -> "not in maintenance yet: " + what
+                            + "; do nothing with its PostgreSQL before 'clusterctl member list' says so\n")
+                    .orElse(
+                            isDryRun
+                                    ? "it would go into maintenance\n"
+                                    : "it is in maintenance: its PostgreSQL is yours until 'clusterctl member set "
+                                            + name + " --maintenance off'\n"));
+        }
+        return lines.append(isDryRun ? "nothing was changed\n" : "").toString();
+    }
+
+    /** One JSON object. */
+    public static String setJson(Member member, boolean isDryRun, Optional<String> missing) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("member", member.getName());
+            fields.field("priority", member.getPriority());
+            fields.field("may_acknowledge", !member.getNeverAcknowledges());
+            fields.field("maintenance", member.getMaintenanceAsked());
+            fields.text("missing", missing);
+            fields.field("changed", !isDryRun);
+        }));
+    }
+
+    /** A table of what is recorded. */
+    public static String list(ClusterStatus status) {
+        TextTable table = new TextTable(
+                List.of("NAME", "KIND", "PRIORITY", "SYNC", "MAINTENANCE", "RAFT", "API", "POSTGRES"),
+                Set.of("PRIORITY"));
+        status.getMembersList()
+                .forEach(seen -> table.add(Stream.of(
+                                seen.getMember().getName(),
+                                kind(seen),
+                                isWitness(seen)
+                                        ? NONE
+                                        : String.valueOf(seen.getMember().getPriority()),
+                                isWitness(seen) ? NONE : seen.getMember().getNeverAcknowledges() ? "never" : "yes",
+                                isWitness(seen) ? NONE : maintenance(seen),
+                                seen.getMember().getRaftAddress(),
+                                seen.getMember().getApiAddress(),
+                                isWitness(seen) ? NONE : seen.getMember().getPostgresAddress())
+                        .map(TextTable.Cell::new)
+                        .toList()));
+        return table.render();
+    }
+
+    /** An array of objects. */
+    public static String listJson(ClusterStatus status) {
+        return JsonText.of(json -> json.array(elements -> {
+            for (MemberStatus seen : status.getMembersList()) {
+                elements.object(fields -> listed(fields, seen));
+            }
+        }));
+    }
+
+    private static void listed(JsonText fields, MemberStatus seen) throws IOException {
+        Member member = seen.getMember();
+        fields.field("name", member.getName());
+        fields.field("kind", kind(seen));
+        fields.field("priority", member.getPriority());
+        fields.field("may_acknowledge", !isWitness(seen) && !member.getNeverAcknowledges());
+        fields.field("maintenance", maintenance(seen));
+        fields.field("raft", member.getRaftAddress());
+        fields.field("api", member.getApiAddress());
+        fields.field("postgres", member.getPostgresAddress());
+    }
+
+    private static boolean isWitness(MemberStatus seen) {
+        return seen.getMember().getKind() == MemberKind.MEMBER_KIND_WITNESS;
+    }
+
+    private static String kind(MemberStatus seen) {
+        return isWitness(seen) ? "witness" : "data";
+    }
+
+    private static String maintenance(MemberStatus seen) {
+        if (seen.getInMaintenance()) {
+            return "on";
+        }
+        return seen.getMember().getMaintenanceAsked() ? "asked" : "off";
+    }
+
+    /** One JSON object. */
+    public static String json(Member member, boolean isDryRun) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("member", member.getName());
+            fields.field("raft_incarnation", member.getRaftIncarnation());
+            fields.field("changed", !isDryRun);
+        }));
+    }
+
+    /**
+     * One JSON object.
+     *
+     * @param line to run on its machine
+     */
+    public static String invitedJson(Member member, String line) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("member", member.getName());
+            fields.field("raft_incarnation", member.getRaftIncarnation());
+            fields.field("changed", true);
+            fields.field("join", line);
+        }));
+    }
+
+    /** One JSON object. */
+    public static String invitedJson(String node, String line) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("member", node);
+            fields.field("join", line);
+        }));
+    }
+
+    /** One JSON object. */
+    public static String removedJson(String node, boolean isDryRun) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("member", node);
+            fields.field("changed", !isDryRun);
+        }));
+    }
+}

@@ -1,0 +1,53 @@
+package io.quorate.client.output;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Breaks sentences between words where a line of a terminal ends. What goes on stands below the first word of its line.
+ *
+ * @param columns of the terminal; 0 for pipes and files: one line there stays one line
+ */
+public record LineWidth(int columns) {
+    public static final LineWidth UNLIMITED = new LineWidth(0);
+
+    private static final Pattern EMPHASIS = Pattern.compile("\u001b\\[[0-9]+m");
+    private static final Pattern MARGIN = Pattern.compile("^ *(-> )?");
+    private static final Pattern BETWEEN_WORDS = Pattern.compile("(?<=[^ ])(?= )");
+    private static final int LEAST = 40;
+
+    /** Lines, each ended by a line feed, as they were or broken. */
+    public String fit(String lines) {
+        return columns < LEAST
+                ? lines
+                : lines.lines().map(this::broken).map(line -> line + "\n").collect(Collectors.joining());
+    }
+
+    private String broken(String line) {
+        if (length(line) <= columns) {
+            return line;
+        }
+        Matcher margin = MARGIN.matcher(EMPHASIS.matcher(line).replaceAll(""));
+        String next = " ".repeat(margin.find() ? margin.end() : 0);
+        List<String> broken = new ArrayList<>();
+        StringBuilder present = new StringBuilder();
+        // The blanks between two words go with the second one, and are lost where it begins a line.
+        for (String word : BETWEEN_WORDS.splitAsStream(line).toList()) {
+            if (length(present) + length(word) > columns && length(present) > next.length()) {
+                broken.add(present.toString());
+                present = new StringBuilder(next).append(word.stripLeading());
+            } else {
+                present.append(word);
+            }
+        }
+        broken.add(present.toString());
+        return String.join("\n", broken);
+    }
+
+    private static int length(CharSequence text) {
+        return EMPHASIS.matcher(text).replaceAll("").length();
+    }
+}

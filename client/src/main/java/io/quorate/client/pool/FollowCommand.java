@@ -1,0 +1,142 @@
+package io.quorate.client.pool;
+
+import io.quorate.client.PrimaryWatch;
+import io.quorate.client.invocation.DurationConverter;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.Requester;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** A service for the host of a pool of connections. */
+@Command(
+        name = "follow",
+        sortOptions = false,
+        description = {
+            "Keeps a PgBouncer pointed at the primary, and has its clients wait during a switchover.",
+            "Runs until it is ended, on PgBouncer's host and as its user, with the access of an operator."
+        },
+        footer = "  clusterctl follow --pgbouncer")
+public final class FollowCommand implements Callable<Integer> {
+    /** Agents take no more. */
+    private static final Duration LONGEST_DRAIN = Duration.ofSeconds(10);
+
+    private static final Duration LONGEST_END = Duration.ofSeconds(5);
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--pgbouncer", required = true, description = "The pool is a PgBouncer.")
+    @SuppressWarnings("UnusedVariable") // The only kind there is; picocli demands it.
+    private boolean isPgBouncer;
+
+    @Option(
+            names = "--file",
+            paramLabel = "FILE",
+            description = "The databases that follow; pgbouncer.ini has to include it. It is made if it is missing."
+                    + " Standard: /var/lib/quorate-pgbouncer/databases.ini.")
+    private Path file = Path.of("/var/lib/quorate-pgbouncer/databases.ini");
+
+    @Option(
+            names = "--socket",
+            paramLabel = "FILE",
+            description = "PgBouncer's own socket. Standard: /run/postgresql/.s.PGSQL.6432.")
+    private Path socket = Path.of("/run/postgresql/.s.PGSQL.6432");
+
+    @Option(
+            names = "--drain",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description = "How long a switchover waits for the pool's transactions, at most 10s. Standard: 5s.")
+    private Duration drain = Duration.ofSeconds(5);
+
+    @Option(
+            names = "--max-pause",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description = "The pool is resumed after this, whatever became of the switchover. Standard: 30s.")
+    private Duration maxPause = Duration.ofSeconds(30);
+
+    public FollowCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        Follower follower =
+                new Follower(Requester.name(), checkedSocket(), checkedFile(), checkedLimits(), invocation::progress);
+        try (PrimaryWatch agents = invocation.watchPrimary()) {
+            Optional<String> refusal = runUntilSignal(follower, agents);
+            refusal.ifPresent(why -> invocation.progress("clusterctl: refused: " + why));
+            return (refusal.isPresent() ? ExitCode.REFUSED : ExitCode.OK).number();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return ExitCode.OK.number();
+        }
+    }
+
+    /** The process ends when the pool has been resumed. */
+    private static Optional<String> runUntilSignal(Follower follower, PrimaryWatch agents) throws InterruptedException {
+        AtomicBoolean isToEnd = new AtomicBoolean();
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        Runnable awaitEnd = () -> {
+            isToEnd.set(true);
+            ended.completeOnTimeout(false, LONGEST_END.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        };
+        Runtime.getRuntime().addShutdownHook(new Thread(awaitEnd, "shutdown"));
+        try {
+            return follower.run(agents, isToEnd::get);
+        } finally {
+            ended.complete(true);
+        }
+    }
+
+    private Follower.Limits checkedLimits() {
+        if (drain.compareTo(LONGEST_DRAIN) > 0) {
+            throw wrong("--drain is " + drain.toMillis() + "ms, expected at most " + LONGEST_DRAIN.toSeconds() + "s");
+        }
+        if (maxPause.compareTo(drain) <= 0) {
+            throw wrong("--max-pause is " + maxPause.toMillis() + "ms, expected more than --drain, which is "
+                    + drain.toMillis() + "ms");
+        }
+        return new Follower.Limits(drain, maxPause);
+    }
+
+    /** One that is missing may come: PgBouncer may start later. */
+    private Path checkedSocket() {
+        if (Files.isDirectory(socket) || Files.isRegularFile(socket)) {
+            throw wrong(
+                    "--socket is '" + socket + "', expected a socket: .s.PGSQL.PORT in PgBouncer's unix_socket_dir");
+        }
+        return socket;
+    }
+
+    private DatabasesFile checkedFile() {
+        DatabasesFile databases = new DatabasesFile(file);
+        try {
+            databases.check();
+            return databases;
+        } catch (IOException e) {
+            throw wrong("--file " + e.getMessage());
+        }
+    }
+
+    private ParameterException wrong(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+}

@@ -1,0 +1,80 @@
+package io.quorate.client.primary;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.ProgressWait;
+import io.quorate.client.invocation.StepOptions;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.SwitchoverProgress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
+import picocli.CommandLine;
+import picocli.CommandLine.ParameterException;
+
+/** What switchover and failover have in common: the question before, the phases while they run, the result. */
+final class Steps {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
+
+    private final Invocation invocation;
+    private final ClusterClient client;
+    private final SwitchoverText text;
+
+    Steps(Invocation invocation, ClusterClient client, SwitchoverText text) {
+        this.invocation = invocation;
+        this.client = client;
+        this.text = text;
+    }
+
+    /** The command itself, once it may be sent. */
+    interface Command {
+        Outcome<SwitchoverProgress> run(Consumer<SwitchoverProgress> phases, Duration timeout);
+    }
+
+    /**
+     * Asks the person at the terminal, unless that was answered by an option.
+     *
+     * @param question makes it of the cluster's and the primary's name
+     * @return empty to go on, else how to end
+     * @throws ParameterException if nobody can be asked
+     */
+    Optional<ExitCode> confirmed(CommandLine command, StepOptions options, BinaryOperator<String> question) {
+        if (!Confirmation.isNeeded(invocation, command, options)) {
+            return Optional.empty();
+        }
+        ExitCode code =
+                invocation.report(invocation.statusFirst(client, STATUS_TIMEOUT), status -> ask(question, status));
+        return code == ExitCode.OK ? Optional.empty() : Optional.of(code);
+    }
+
+    private ExitCode ask(BinaryOperator<String> question, ClusterStatus status) {
+        String primary = status.getPrimary().isEmpty() ? "no primary" : status.getPrimary();
+        return Confirmation.isGiven(invocation, question.apply(status.getCluster(), primary))
+                ? ExitCode.OK
+                : ExitCode.REFUSED;
+    }
+
+    ExitCode follow(Command command) {
+        ProgressWait wait = invocation.progressWait(TIMEOUT);
+        Outcome<SwitchoverProgress> outcome = wait.call(timeout -> command.run(wait.counting(this::tell), timeout));
+        return invocation.report(outcome, last -> {
+            invocation.result(() -> text.json(last), () -> text.result(last));
+            if (!last.getSucceeded()) {
+                return ExitCode.REFUSED;
+            }
+            return last.getMissingCount() == 0 ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
+        });
+    }
+
+    /** The last report is the result and goes to stdout. */
+    private void tell(SwitchoverProgress progress) {
+        if (!progress.getFinished()) {
+            invocation.progress(SwitchoverText.phase(progress));
+        }
+    }
+}

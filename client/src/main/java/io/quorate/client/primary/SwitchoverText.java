@@ -1,0 +1,67 @@
+package io.quorate.client.primary;
+
+import io.quorate.client.output.JsonText;
+import io.quorate.client.output.ProgressLine;
+import io.quorate.client.output.Words;
+import io.quorate.common.Durations;
+import io.quorate.common.LegacyText;
+import io.quorate.proto.v1.SwitchoverProgress;
+
+/** What a switchover or failover says while it runs, and what came of it. */
+public final class SwitchoverText {
+
+    private final String command;
+    private final boolean isDryRun;
+
+    /** @param command {@code switchover} or {@code failover} */
+    public SwitchoverText(String command, boolean isDryRun) {
+        this.command = command;
+        this.isDryRun = isDryRun;
+    }
+
+    /** One line without a line feed: time since the start, phase, detail. */
+    public static String phase(SwitchoverProgress progress) {
+        return ProgressLine.of(progress.getElapsedMs(), progress.getPhase(), progress.getDetail());
+    }
+
+    /** One line ended by a line feed. */
+    public String result(SwitchoverProgress last) {
+        return sentence(last) + "\n";
+    }
+
+    private String sentence(SwitchoverProgress last) {
+        String detail = last.getDetail().isEmpty() ? "" : ": " + last.getDetail();
+        if (isDryRun) {
+            return last.getSucceeded()
+                    ? command + " is possible" + detail + " (dry run, nothing was changed)"
+                    : command + " is not possible" + detail + " (dry run, nothing was changed)";
+        }
+        String after = last.getElapsedMs() > 0 ? " after " + Durations.formatSeconds(last.getElapsedMs()) : "";
+        if (last.getSucceeded()) {
+            return command + " done" + after + ": " + last.getPrimary() + " is primary, epoch " + last.getEpoch()
+                    // The target may have been promoted all the same, by a failover.
+                    + (LegacyText.hasLeaseExpired(detail)
+                            ? "; the old primary was killed, because its lease" + LegacyText.LEASE_EXPIRED_IN_SWITCHOVER
+                            : "")
+                    + (last.getMissingCount() == 0
+                            ? ""
+                            : "; still missing: " + String.join("; ", last.getMissingList()));
+        }
+        String primary = last.getPrimary().isEmpty() ? "" : "; " + last.getPrimary() + " is primary";
+        return command + " failed" + after + detail + primary;
+    }
+
+    /** One JSON object. */
+    public String json(SwitchoverProgress last) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("command", command);
+            fields.field("dry_run", isDryRun);
+            fields.field("succeeded", last.getSucceeded());
+            fields.field("primary", Words.orNull(last.getPrimary()));
+            fields.field("epoch", last.getEpoch());
+            fields.field("elapsed_ms", last.getElapsedMs());
+            fields.field("detail", Words.orNull(last.getDetail()));
+            fields.texts("missing", last.getMissingList());
+        }));
+    }
+}

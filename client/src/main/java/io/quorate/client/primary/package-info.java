@@ -1,0 +1,5 @@
+/** The commands that control which node is primary: switchover, failover, pause and resume. */
+@NullMarked
+package io.quorate.client.primary;
+
+import org.jspecify.annotations.NullMarked;

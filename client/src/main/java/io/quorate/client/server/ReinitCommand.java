@@ -1,0 +1,145 @@
+package io.quorate.client.server;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.NodeNameConverter;
+import io.quorate.client.invocation.Requester;
+import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.Timeouts;
+import io.quorate.client.model.DataNodes;
+import io.quorate.client.output.ProgressLine;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ReinitServerReply;
+import io.quorate.proto.v1.ReinitServerRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Has a standby clone the primary anew. */
+@Command(
+        name = "reinit",
+        sortOptions = false,
+        description = {
+            "Has a standby give up its data, and clone the primary anew.",
+            "The old data directory stays beside the new one, until you remove it."
+        },
+        footer = "  clusterctl reinit n3")
+public final class ReinitCommand implements Callable<Integer> {
+    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration ORDER = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofDays(1);
+    /** A status may be older than the order. */
+    private static final Duration UNTIL_GIVEN_UP = Duration.ofSeconds(5);
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "The standby.")
+    private String node = "";
+
+    @Option(names = "--last-copy", description = "Also where until then only the primary has a copy.")
+    private boolean mayBeLastCopy;
+
+    @Mixin
+    private final StepOptions steps = new StepOptions();
+
+    public ReinitCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(
+                            client.status(invocation.atLeast(QUESTION)).then(this::checked),
+                            status -> reinit(client, status, mustAsk))
+                    .number();
+        }
+    }
+
+    private Outcome<ClusterStatus> checked(ClusterStatus status) {
+        List<String> all = DataNodes.names(status);
+        return all.contains(node)
+                ? new Outcome.Done<>(status)
+                : new Outcome.Invalid<>(
+                        "'" + node + "' is no node with a PostgreSQL, expected one of " + String.join(", ", all));
+    }
+
+    private ExitCode reinit(ClusterClient client, ClusterStatus status, boolean mustAsk) {
+        return invocation.report(client.reinit(status, node, request(true), invocation.atLeast(QUESTION)), possible -> {
+            if (steps.isDryRun()) {
+                invocation.result(
+                        () -> ReinitText.json(node, true, Optional.empty(), 0), () -> ReinitText.possible(node));
+                return ExitCode.OK;
+            }
+            String question = ReinitText.question(status.getCluster(), node, status.getPrimary());
+            if (mustAsk && !Confirmation.isGiven(invocation, question)) {
+                return ExitCode.REFUSED;
+            }
+            Timeouts patience = Timeouts.of(invocation.timeout(TIMEOUT));
+            Outcome<ReinitServerReply> begun = client.reinit(status, node, request(false), invocation.atLeast(ORDER));
+            return invocation.report(begun, reply -> await(client, reply.getIncarnation(), patience));
+        });
+    }
+
+    private ReinitServerRequest request(boolean isDryRun) {
+        return ReinitServerRequest.newBuilder()
+                .setDryRun(isDryRun)
+                .setLastCopy(mayBeLastCopy)
+                .setRequestedBy(Requester.name())
+                .build();
+    }
+
+    /** @param before the life of the data directory that has ended */
+    private ExitCode await(ClusterClient client, String before, Timeouts patience) {
+        Optional<String> told = Optional.empty();
+        Optional<String> missing;
+        Duration cloning = Duration.ZERO;
+        do {
+            Optional<ClusterStatus> now =
+                    client.status(patience.forOne(QUESTION)) instanceof Outcome.Done<ClusterStatus> done
+                            ? Optional.of(done.value())
+                            : Optional.empty();
+            missing = now.isPresent() ? Replacement.missing(now.get(), node, before) : Optional.of("no agent answers");
+            if (now.filter(status -> Replacement.isGivenUp(status, node, before))
+                    .isEmpty()) {
+                cloning = patience.elapsed();
+            } else if (patience.elapsed().minus(cloning).compareTo(UNTIL_GIVEN_UP) > 0) {
+                return tellGivenUp(missing, patience.elapsed().toMillis());
+            }
+            if (missing.isPresent() && !missing.equals(told)) {
+                told = missing;
+                invocation.progress(ProgressLine.of(patience.elapsed().toMillis(), "reinit", missing.get()));
+            }
+        } while (missing.isPresent() && patience.rest());
+        return tell(missing, patience.elapsed().toMillis());
+    }
+
+    private ExitCode tellGivenUp(Optional<String> state, long elapsedMs) {
+        invocation.result(
+                () -> ReinitText.json(node, false, state, elapsedMs),
+                () -> ReinitText.givenUp(node, state.orElse(""), elapsedMs));
+        return ExitCode.REFUSED;
+    }
+
+    private ExitCode tell(Optional<String> missing, long elapsedMs) {
+        invocation.result(
+                () -> ReinitText.json(node, false, missing, elapsedMs),
+                () -> ReinitText.result(node, missing, elapsedMs));
+        return missing.isEmpty() ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
+    }
+}

@@ -1,0 +1,62 @@
+package io.quorate.client.server;
+
+import io.quorate.client.output.JsonText;
+import io.quorate.client.output.TextTable;
+import io.quorate.client.output.Words;
+import io.quorate.client.settings.PendingText;
+import io.quorate.proto.v1.PendingRestart;
+import java.util.List;
+import java.util.Set;
+
+/** What {@code clusterctl reload} came to. */
+public final class ReloadText {
+    private ReloadText() {}
+
+    /**
+     * What one node's agent answered.
+     *
+     * @param obstacle why not; empty when its server has read its configuration again
+     */
+    public record Answer(String node, String obstacle, List<PendingRestart> waiting) {
+        public Answer {
+            waiting = List.copyOf(waiting);
+        }
+    }
+
+    /** A table, ended by a line feed. */
+    public static String table(List<Answer> answers) {
+        TextTable table = new TextTable(List.of("NODE", "RELOADED", "DETAIL"), Set.of());
+        for (Answer answer : answers) {
+            boolean isDone = answer.obstacle().isEmpty();
+            table.add(List.of(
+                    new TextTable.Cell(answer.node()),
+                    new TextTable.Cell(isDone ? "yes" : "no"),
+                    new TextTable.Cell(isDone ? waiting(answer.waiting()) : answer.obstacle())));
+        }
+        return table.render();
+    }
+
+    private static String waiting(List<PendingRestart> settings) {
+        return settings.isEmpty() ? "" : "after a restart: " + PendingText.of(settings);
+    }
+
+    /** One line ended by a line feed. */
+    public static String possible(List<String> nodes) {
+        return "would have read their configuration again: " + String.join(", ", nodes)
+                + " (dry run, nothing was changed)\n";
+    }
+
+    /** An array of objects. */
+    public static String json(List<Answer> answers) {
+        return JsonText.of(json -> json.array(nodes -> {
+            for (Answer answer : answers) {
+                nodes.object(fields -> {
+                    fields.field("node", answer.node());
+                    fields.field("reloaded", answer.obstacle().isEmpty());
+                    fields.field("obstacle", Words.orNull(answer.obstacle()));
+                    PendingText.write(fields, answer.waiting());
+                });
+            }
+        }));
+    }
+}

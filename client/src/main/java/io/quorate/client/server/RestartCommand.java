@@ -1,0 +1,163 @@
+package io.quorate.client.server;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Candidates;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.NodeNameConverter;
+import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.model.DataNodes;
+import io.quorate.proto.v1.ClusterStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Restarts PostgreSQL on one node after the other. */
+@Command(
+        name = "restart",
+        sortOptions = false,
+        description = {
+            "Restarts PostgreSQL on one node, or on one after the other: standbys first, each when the last one streams again.",
+            "The primary comes last, by a switchover to a standby. A node that does not come back ends it.",
+            "Where max_connections or one of its kin was lowered the primary comes first, and in place."
+        },
+        footer = {"  clusterctl restart n2", "  clusterctl restart --pending"})
+public final class RestartCommand implements Callable<Integer> {
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "NODE",
+            converter = NodeNameConverter.class,
+            description = "Only this one. Standard: all that have a PostgreSQL.")
+    private String node = "";
+
+    @Option(
+            names = "--role",
+            paramLabel = "ROLE",
+            completionCandidates = Roles.class,
+            description = "Only those that are this now: standby or primary.")
+    private String role = "";
+
+    @Option(names = "--pending", description = "Only those with settings that wait for a restart.")
+    private boolean isPending;
+
+    @Option(names = "--in-place", description = "The primary stays the primary: writes wait until it is back.")
+    private boolean isInPlace;
+
+    @Option(
+            names = "--let-writes-wait",
+            description = "Also a standby that writes cannot do without, as in a cluster of two.")
+    private boolean mayWritesWait;
+
+    @Mixin
+    private final StepOptions steps = new StepOptions();
+
+    public RestartCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        if (Stream.of(!node.isEmpty(), !role.isEmpty(), isPending)
+                        .filter(given -> given)
+                        .count()
+                > 1) {
+            throw new ParameterException(spec.commandLine(), "NODE, --role and --pending exclude each other: give one");
+        }
+        if (!role.isEmpty() && !Roles.ALL.contains(role)) {
+            throw new ParameterException(
+                    spec.commandLine(), "--role: '" + role + "', expected one of " + String.join(", ", Roles.ALL));
+        }
+        boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(
+                            client.status(invocation.atLeast(STATUS_TIMEOUT)),
+                            status -> restart(client, status, mustAsk))
+                    .number();
+        }
+    }
+
+    private ExitCode restart(ClusterClient client, ClusterStatus status, boolean mustAsk) {
+        ExitCode confirmed = invocation.confirmed(status.getSource(), "nothing was restarted");
+        if (confirmed != ExitCode.OK) {
+            return confirmed;
+        }
+        PendingSettings pending = RollingRestart.pending(client, status);
+        return invocation.report(chosen(status, pending), isChosen -> {
+            RollPlan plan = RollPlan.of(status, isChosen, isInPlace, pending);
+            RollingRestart roll = new RollingRestart(invocation, client, status, plan, mayWritesWait);
+            ExitCode possible = roll.check();
+            if (possible != ExitCode.OK || steps.isDryRun()) {
+                return possible == ExitCode.OK ? tell(plan) : possible;
+            }
+            boolean isRefused = mustAsk
+                    && !plan.nodes().isEmpty()
+                    && !Confirmation.isGiven(invocation, new RestartText(plan).question(status.getCluster()));
+            return isRefused ? ExitCode.REFUSED : roll.run();
+        });
+    }
+
+    private ExitCode tell(RollPlan plan) {
+        RestartText text = new RestartText(plan);
+        String line = plan.nodes().isEmpty() ? text.result(0, 0) : text.possible();
+        invocation.result(() -> text.json(true, 0, Optional.empty(), 0), () -> line);
+        return ExitCode.OK;
+    }
+
+    private Outcome<Predicate<String>> chosen(ClusterStatus status, PendingSettings pending) {
+        List<String> all = DataNodes.names(status);
+        if (isPending) {
+            return waiting(RollPlan.lookedAfter(status), status.getPrimary(), pending);
+        }
+        if (!node.isEmpty() && !all.contains(node)) {
+            return new Outcome.Invalid<>(
+                    "'" + node + "' is no node with a PostgreSQL, expected one of " + String.join(", ", all));
+        }
+        if (!node.isEmpty()) {
+            return new Outcome.Done<>(node::equals);
+        }
+        List<String> lookedAfter = RollPlan.lookedAfter(status);
+        boolean wantsPrimary = role.equals(Roles.PRIMARY);
+        return new Outcome.Done<>(name ->
+                lookedAfter.contains(name) && (role.isEmpty() || wantsPrimary == name.equals(status.getPrimary())));
+    }
+
+    /** A node that cannot be asked may be one of them. */
+    private static Outcome<Predicate<String>> waiting(List<String> all, String primary, PendingSettings pending) {
+        return all.stream()
+                .filter(name -> !pending.byNode().containsKey(name))
+                .findFirst()
+                .<Outcome<Predicate<String>>>map(name -> new Outcome.Unreached<>("whether " + name
+                        + " waits for a restart is not known: its agent or its PostgreSQL does not answer"))
+                .orElseGet(() -> new Outcome.Done<>(name -> all.contains(name) && pending.isWaiting(name, primary)));
+    }
+
+    /** What a shell may complete. */
+    static final class Roles extends Candidates {
+        static final String PRIMARY = "primary";
+        static final List<String> ALL = List.of("standby", PRIMARY);
+
+        Roles() {
+            super(ALL);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.quorate.client.settings;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * What is other between two versions of PostgreSQL's settings, in lines of its files.
+ *
+ * @param topics names of the parameters, {@code pg_hba.conf}, {@code pg_ident.conf} and {@code slots}
+ */
+public record SettingsDifference(List<String> removed, List<String> added, Set<String> topics) {
+    private static final String HBA = "pg_hba.conf";
+    private static final String IDENT = "pg_ident.conf";
+    private static final String SLOTS = "slots";
+
+    public static SettingsDifference between(SettingsDraft before, SettingsDraft after) {
+        Set<String> topics = new TreeSet<>();
+        Stream.of(before, after)
+                .flatMap(draft -> draft.parameters().keySet().stream())
+                .filter(name -> !String.valueOf(before.parameters().get(name))
+                        .equals(String.valueOf(after.parameters().get(name))))
+                .forEach(topics::add);
+        if (!before.hbaLines().equals(after.hbaLines())) {
+            topics.add(HBA);
+        }
+        if (!without(before.identLines(), after.identLines()).isEmpty()
+                || !without(after.identLines(), before.identLines()).isEmpty()) {
+            topics.add(IDENT);
+        }
+        if (!before.slots().equals(after.slots())) {
+            topics.add(SLOTS);
+        }
+        List<String> removed = without(before.lines(), after.lines());
+        List<String> added = without(after.lines(), before.lines());
+        if (topics.contains(HBA) && isOnlyMoved(before, after)) {
+            // The first line that fits a client counts, so their order is of importance.
+            removed.addAll(before.hbaLines());
+            added.addAll(after.hbaLines());
+        }
+        return new SettingsDifference(List.copyOf(removed), List.copyOf(added), topics);
+    }
+
+    public boolean isNone() {
+        return topics.isEmpty();
+    }
+
+    private static boolean isOnlyMoved(SettingsDraft before, SettingsDraft after) {
+        return without(before.hbaLines(), after.hbaLines()).isEmpty()
+                && without(after.hbaLines(), before.hbaLines()).isEmpty();
+    }
+
+    private static List<String> without(List<String> lines, List<String> others) {
+        List<String> rest = new ArrayList<>(lines);
+        rest.removeAll(others);
+        return rest;
+    }
+}

@@ -1,0 +1,42 @@
+package io.quorate.client.settings;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.TimeOfDay;
+import io.quorate.proto.v1.SettingsHistory;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+
+/** Lists the versions. */
+@Command(
+        name = "history",
+        sortOptions = false,
+        description = "Lists the last versions of the settings: when, by whom, and what changed.",
+        footer = "  clusterctl settings history")
+final class SettingsHistoryCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private final Invocation invocation;
+
+    SettingsHistoryCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(client.settings(invocation.timeout(TIMEOUT)), this::tell)
+                    .number();
+        }
+    }
+
+    private ExitCode tell(SettingsHistory history) {
+        SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
+        invocation.result(
+                () -> text.historyJson(history.getVersionsList()), () -> text.history(history.getVersionsList()));
+        return invocation.confirmed(history.getSource(), "there may be later settings");
+    }
+}

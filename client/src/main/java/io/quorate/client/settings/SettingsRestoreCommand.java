@@ -1,0 +1,42 @@
+package io.quorate.client.settings;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.Invocation;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Brings an earlier version back. */
+@Command(
+        name = "restore",
+        sortOptions = false,
+        description = "Makes an earlier version of the settings the next one; 0 sets nothing any more.",
+        footer = "  clusterctl settings restore 3")
+final class SettingsRestoreCommand implements Callable<Integer> {
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(paramLabel = "VERSION", description = "Its number in 'clusterctl settings history'.")
+    private long version;
+
+    @Mixin
+    private final SettingsChange.Options options = new SettingsChange.Options();
+
+    SettingsRestoreCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return new SettingsChange(invocation, spec.commandLine(), options)
+                    .run(client, kept -> SettingsDraft.of(kept.get(spec.commandLine(), version)))
+                    .number();
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.quorate.client.settings;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.NodeAnswer;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.TimeOfDay;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.SettingsHistory;
+import io.quorate.proto.v1.SettingsVersion;
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+
+/** Shows what is set on all nodes, and what each node made of it. */
+@Command(
+        name = "show",
+        sortOptions = false,
+        description = {
+            "Shows PostgreSQL's settings that are the same on all nodes, which version each",
+            "server has, and what it takes over when it is started the next time."
+        },
+        footer = "  clusterctl settings show")
+final class SettingsShowCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private final Invocation invocation;
+
+    SettingsShowCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(client.settings(invocation.timeout(TIMEOUT)), history -> tell(client, history))
+                    .number();
+        }
+    }
+
+    private ExitCode tell(ClusterClient client, SettingsHistory history) {
+        SettingsVersion last = KeptSettings.of(history).last();
+        SortedMap<String, NodeAnswer> nodes =
+                invocation.statusFirst(client, TIMEOUT) instanceof Outcome.Done<ClusterStatus> status
+                        ? client.check(status.value(), invocation.timeout(TIMEOUT))
+                        : new TreeMap<>();
+        SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
+        invocation.result(() -> text.showJson(last, nodes), () -> text.show(last, nodes));
+        return invocation.confirmed(history.getSource(), "there may be later settings");
+    }
+}

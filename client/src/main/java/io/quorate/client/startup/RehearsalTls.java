@@ -1,0 +1,154 @@
+package io.quorate.client.startup;
+
+import io.quorate.client.Access;
+import io.quorate.client.Endpoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.Key;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLServerSocket;
+
+/** TLS before a {@link RehearsalAgent}, and an access file for it; both are good for nothing else. Each connection is passed on as it is. */
+public final class RehearsalTls implements AutoCloseable {
+    private static final String PASSWORD = "rehearsal";
+    private static final long LONGEST_KEYTOOL_SECONDS = 60;
+
+    private final SSLServerSocket socket;
+    private final Endpoint agent;
+
+    /** @param directory for the files, which the caller removes */
+    public RehearsalTls(Endpoint agent, Path directory) throws IOException {
+        this.agent = agent;
+        try {
+            Files.writeString(accessFile(directory), accessText(directory));
+        } catch (GeneralSecurityException e) {
+            throw new IOException("keytool has made a key that cannot be read", e);
+        }
+        Access access = Access.read(accessFile(directory));
+        this.socket = (SSLServerSocket)
+                access.context().getServerSocketFactory().createServerSocket(0, 0, InetAddress.getLoopbackAddress());
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setApplicationProtocols(new String[] {"h2"});
+        parameters.setWantClientAuth(true);
+        socket.setSSLParameters(parameters);
+        start(this::accept);
+    }
+
+    public static Path accessFile(Path directory) {
+        return directory.resolve("access.pem");
+    }
+
+    public Endpoint endpoint() {
+        return new Endpoint(InetAddress.getLoopbackAddress().getHostAddress(), socket.getLocalPort());
+    }
+
+    /** One certificate is the person's, the node's and the authority's. The JDK makes such a thing with a program only. */
+    private static String accessText(Path directory) throws IOException, GeneralSecurityException {
+        Path store = directory.resolve("keys.p12");
+        Process keytool = new ProcessBuilder(keytool(store))
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("keytool.log").toFile())
+                .start();
+        try {
+            if (!keytool.waitFor(LONGEST_KEYTOOL_SECONDS, TimeUnit.SECONDS) || keytool.exitValue() != 0) {
+                throw new IOException("keytool has made no key: " + Files.readString(directory.resolve("keytool.log")));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while keytool made a key", e);
+        }
+        KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD.toCharArray());
+        Key key = keys.getKey("own", PASSWORD.toCharArray());
+        Certificate certificate = keys.getCertificate("own");
+        return "cluster: rehearsal\n" + block("PRIVATE KEY", key.getEncoded())
+                + block("CERTIFICATE", certificate.getEncoded()).repeat(2);
+    }
+
+    private static List<String> keytool(Path store) {
+        return List.of(
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-genkeypair",
+                "-alias",
+                "own",
+                "-keyalg",
+                "EC",
+                "-groupname",
+                "secp256r1",
+                "-dname",
+                "CN=rehearsal",
+                "-ext",
+                "san=dns:node.rehearsal.quorate,uri:quorate://rehearsal/node/n1,ip:127.0.0.1",
+                "-ext",
+                "bc=ca:true",
+                "-ext",
+                "ku=digitalSignature,keyCertSign",
+                "-ext",
+                "eku=serverAuth,clientAuth",
+                "-storetype",
+                "PKCS12",
+                "-storepass",
+                PASSWORD,
+                "-keystore",
+                store.toString());
+    }
+
+    private static String block(String type, byte[] content) {
+        String text = new String(Base64.getMimeEncoder().encode(content), StandardCharsets.US_ASCII);
+        return "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
+    }
+
+    private void accept() throws IOException {
+        while (!socket.isClosed()) {
+            Socket outside = socket.accept();
+            Socket inside = new Socket(agent.host(), agent.port());
+            start(() -> pass(outside.getInputStream(), inside.getOutputStream()));
+            start(() -> pass(inside.getInputStream(), outside.getOutputStream()));
+        }
+    }
+
+    private static void pass(InputStream from, OutputStream to) throws IOException {
+        try (from;
+                to) {
+            from.transferTo(to);
+        }
+    }
+
+    /** The end of a connection is an exception, too: nobody needs to know. */
+    private static void start(Work work) {
+        Thread thread = new Thread(() -> {
+            try {
+                work.run();
+            } catch (IOException ended) {
+                Thread.currentThread().interrupt();
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private interface Work {
+        void run() throws IOException;
+    }
+
+    @Override
+    public void close() {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

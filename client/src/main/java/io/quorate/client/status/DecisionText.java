@@ -1,0 +1,108 @@
+package io.quorate.client.status;
+
+import io.quorate.client.output.JsonText;
+import io.quorate.client.output.Style;
+import io.quorate.client.output.TextTable;
+import io.quorate.client.output.TextTable.Cell;
+import io.quorate.client.output.Words;
+import io.quorate.common.EventCode;
+import io.quorate.proto.v1.LoggedDecision;
+import io.quorate.proto.v1.NumberedDecision;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongFunction;
+
+/**
+ * What was decided: {@code clusterctl events} in lines, {@code clusterctl explain} with the facts.
+ *
+ * @param clock how a time is told, given in milliseconds since 1970
+ */
+public record DecisionText(Style style, LongFunction<String> clock) {
+    private static final List<String> HEADINGS = List.of("NO", "TIME", "NODE", "EPOCH", "RULE", "WHAT");
+    private static final String NOTHING = "nothing has been decided yet\n";
+
+    /** Lines under headings, each ended by a line feed. */
+    public String table(List<NumberedDecision> decisions) {
+        if (decisions.isEmpty()) {
+            return NOTHING;
+        }
+        TextTable table = new TextTable(HEADINGS, Set.of("NO", "EPOCH"));
+        decisions.forEach(decision -> table.add(row(decision)));
+        return table.render();
+    }
+
+    /** The same without headings, for what comes later. */
+    public String lines(List<NumberedDecision> decisions) {
+        String table = table(decisions);
+        return table.substring(table.indexOf('\n') + 1);
+    }
+
+    private List<Cell> row(NumberedDecision numbered) {
+        LoggedDecision decision = numbered.getDecision();
+        return List.of(
+                new Cell(Long.toString(numbered.getNumber())),
+                new Cell(time(decision)),
+                new Cell(decision.getNode()),
+                new Cell(Long.toString(decision.getEpoch())),
+                new Cell(decision.getRule().isEmpty() ? "-" : decision.getRule()),
+                new Cell(what(decision)));
+    }
+
+    /** Each decision with what it rested on. */
+    public String story(List<NumberedDecision> decisions) {
+        if (decisions.isEmpty()) {
+            return NOTHING;
+        }
+        StringBuilder text = new StringBuilder();
+        for (NumberedDecision numbered : decisions) {
+            LoggedDecision decision = numbered.getDecision();
+            String rule = decision.getRule().isEmpty() ? "" : " (" + decision.getRule() + ")";
+            text.append(numbered.getNumber())
+                    .append("  ")
+                    .append(time(decision))
+                    .append("  ")
+                    .append(style.bold(decision.getNode()))
+                    .append(": ")
+                    .append(what(decision))
+                    .append(rule)
+                    .append('\n');
+            EventCode.withoutCode(decision.getFactsList())
+                    .forEach(fact -> text.append("      ").append(fact).append('\n'));
+        }
+        return text.toString();
+    }
+
+    private String time(LoggedDecision decision) {
+        return clock.apply(decision.getToldAtMs());
+    }
+
+    private static String what(LoggedDecision decision) {
+        return decision.getWhat()
+                + (decision.getRequestedBy().isEmpty() ? "" : ", asked by " + decision.getRequestedBy());
+    }
+
+    /** An array of decisions. */
+    public String json(List<NumberedDecision> decisions) {
+        return JsonText.of(json -> json.array(array -> {
+            for (NumberedDecision decision : decisions) {
+                array.object(fields -> write(fields, decision));
+            }
+        }));
+    }
+
+    private void write(JsonText json, NumberedDecision numbered) throws IOException {
+        LoggedDecision decision = numbered.getDecision();
+        json.field("number", numbered.getNumber());
+        json.field("time", time(decision));
+        json.field("node", decision.getNode());
+        json.field("epoch", decision.getEpoch());
+        json.field("rule", Words.orNull(decision.getRule()));
+        boolean hasCode =
+                decision.getRule().isEmpty() && decision.getRequestedBy().isEmpty();
+        json.field("code", hasCode ? EventCode.idOf(decision.getWhat(), decision.getFactsList()) : null);
+        json.field("what", decision.getWhat());
+        json.texts("facts", EventCode.withoutCode(decision.getFactsList()));
+        json.field("requested_by", Words.orNull(decision.getRequestedBy()));
+    }
+}

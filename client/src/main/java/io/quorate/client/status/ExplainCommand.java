@@ -1,0 +1,101 @@
+package io.quorate.client.status;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.TimeOfDay;
+import io.quorate.proto.v1.DecisionLog;
+import io.quorate.proto.v1.NodeExplanation;
+import io.quorate.proto.v1.NumberedDecision;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Says why: why there is this primary, why something was decided, why a node would not be the next primary. */
+@Command(
+        name = "explain",
+        sortOptions = false,
+        description = {
+            "Tells which rule decided on which facts.",
+            "Without an argument: how the present primary came to be. With the number of an event: that decision.",
+            "why-not NODE: whether it would be chosen if the primary were lost now, and if not, why."
+        },
+        footer = {"  clusterctl explain", "  clusterctl explain why-not n3"})
+public final class ExplainCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final String WHY_NOT = "why-not";
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(index = "0", arity = "0..1", paramLabel = "EVENT|why-not", description = "A number, or why-not.")
+    private @Nullable String subject;
+
+    @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "With why-not: the node.")
+    private @Nullable String node;
+
+    public ExplainCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        boolean isAboutNode = WHY_NOT.equals(subject);
+        if (isAboutNode != (node != null)) {
+            throw wrong(isAboutNode ? "why-not needs the name of a node" : "'" + node + "' is one argument too many");
+        }
+        long number = subject == null || isAboutNode ? 0 : number(subject);
+        try (ClusterClient client = invocation.connect()) {
+            Duration timeout = invocation.timeout(TIMEOUT);
+            ExitCode code = node == null
+                    ? invocation.report(client.decisions(0, timeout), log -> tell(log, number))
+                    : invocation.report(client.explain(node, timeout), this::tell);
+            return code.number();
+        }
+    }
+
+    private ExitCode tell(NodeExplanation explanation) {
+        invocation.result(() -> ExplanationText.json(explanation), () -> ExplanationText.text(explanation));
+        return invocation.confirmed(explanation.getSource(), "it may be different by now");
+    }
+
+    private ExitCode tell(DecisionLog log, long number) {
+        List<NumberedDecision> all = log.getDecisionsList();
+        List<NumberedDecision> wanted = number == 0
+                ? ChangeOfPrimary.of(all)
+                : all.stream().filter(each -> each.getNumber() == number).toList();
+        if (wanted.isEmpty() && number != 0) {
+            invocation.progress("clusterctl: there is no event " + number + kept(all));
+            return ExitCode.USAGE;
+        }
+        DecisionText text = new DecisionText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
+        invocation.result(() -> text.json(wanted), () -> text.story(wanted));
+        return invocation.confirmed(log.getSource(), "later decisions may be missing");
+    }
+
+    private static String kept(List<NumberedDecision> all) {
+        return all.isEmpty()
+                ? ": none has been recorded yet"
+                : ", kept are " + all.get(0).getNumber() + " to "
+                        + all.get(all.size() - 1).getNumber();
+    }
+
+    private long number(String text) {
+        if (!text.matches("[1-9][0-9]{0,17}")) {
+            throw wrong("'" + text + "' is neither the number of an event nor " + WHY_NOT);
+        }
+        return Long.parseLong(text);
+    }
+
+    private ParameterException wrong(String what) {
+        return new ParameterException(spec.commandLine(), what);
+    }
+}

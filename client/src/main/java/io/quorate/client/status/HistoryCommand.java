@@ -1,0 +1,39 @@
+package io.quorate.client.status;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.proto.v1.ClusterHistory;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+
+/** Lists the promotions. */
+@Command(
+        name = "history",
+        sortOptions = false,
+        description = "Lists every promotion with its epoch, timeline, reason and loss, the oldest first.",
+        footer = "  clusterctl history")
+public final class HistoryCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private final Invocation invocation;
+
+    public HistoryCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(client.history(invocation.timeout(TIMEOUT)), this::tell)
+                    .number();
+        }
+    }
+
+    private ExitCode tell(ClusterHistory history) {
+        invocation.result(() -> HistoryText.json(history), () -> HistoryText.table(history, invocation.style()));
+        return invocation.confirmed(history.getSource(), "later promotions may be missing");
+    }
+}

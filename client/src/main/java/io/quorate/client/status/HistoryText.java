@@ -1,0 +1,121 @@
+package io.quorate.client.status;
+
+import io.quorate.client.output.JsonText;
+import io.quorate.client.output.Style;
+import io.quorate.client.output.TextTable;
+import io.quorate.client.output.TextTable.Cell;
+import io.quorate.client.output.Words;
+import io.quorate.common.ByteText;
+import io.quorate.common.LsnText;
+import io.quorate.common.PromotionCause;
+import io.quorate.common.status.EpochBegin;
+import io.quorate.common.status.Promotions;
+import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.Promotion;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** {@code clusterctl history}: every promotion, the oldest first. */
+public final class HistoryText {
+    private static final List<String> HEADINGS =
+            List.of("EPOCH", "NO", "PRIMARY", "TL", "FROM", "FORK LSN", "LOST", "REASON");
+
+    private static final int LAST_EPOCHS = 3;
+
+    private HistoryText() {}
+
+    /** One line; none before the first promotion. */
+    static String lastChange(List<EpochBegin> epochs, Style style) {
+        if (epochs.isEmpty()) {
+            return "";
+        }
+        EpochBegin last =
+                epochs.stream().filter(HistoryText::isChange).findFirst().orElse(epochs.get(0));
+        String holder = last.promotion().getHolder();
+        String change = last.before()
+                .filter(before -> !before.equals(holder))
+                .map(before -> before + " -> " + holder)
+                .orElse(holder + " again");
+        return last.loss() == EpochBegin.Loss.FIRST
+                ? "no failover so far\n"
+                : "last change of primary: " + change + loss(last, style) + "\n";
+    }
+
+    /** An epoch of the same primary that cost nothing does not hide the change before it. */
+    private static boolean isChange(EpochBegin epoch) {
+        boolean isSame = epoch.before().equals(Optional.of(epoch.promotion().getHolder()));
+        return epoch.loss() != EpochBegin.Loss.FIRST && (!isSame || epoch.loss() != EpochBegin.Loss.NOTHING);
+    }
+
+    static String lastEpochs(List<EpochBegin> epochs, Style style) {
+        return epochs.stream()
+                .limit(LAST_EPOCHS)
+                .map(epoch -> "  " + epoch.promotion().getEpoch() + "  "
+                        + epoch.promotion().getHolder() + "  "
+                        + epoch.promotion().getReason() + loss(epoch, style) + "\n")
+                .collect(Collectors.joining("", epochs.isEmpty() ? "" : "\nepochs:\n", ""));
+    }
+
+    private static String loss(EpochBegin epoch, Style style) {
+        String bytes = ByteText.of(epoch.promotion().getLostBytes());
+        return switch (epoch.loss()) {
+            case FIRST -> "";
+            case NOTHING -> "; no acknowledged write was lost";
+            case UNACKNOWLEDGED -> "; no acknowledged write was lost (" + bytes + " of other WAL given up)";
+            case NOT_KNOWN -> "; " + style.yellow("whether writes were lost is not known");
+            case WRITES -> "; " + style.red("at least " + bytes + " of WAL were lost");
+        };
+    }
+
+    /** Lines, each ended by a line feed. */
+    public static String table(ClusterHistory history, Style style) {
+        if (history.getPromotionsCount() == 0) {
+            return "cluster " + history.getCluster() + ": no promotion yet\n";
+        }
+        TextTable table = new TextTable(HEADINGS, Set.of("EPOCH", "NO", "TL", "FROM", "FORK LSN", "LOST"));
+        history.getPromotionsList().forEach(promotion -> table.add(row(promotion, style)));
+        return table.render();
+    }
+
+    private static List<Cell> row(Promotion promotion, Style style) {
+        boolean hasLoss = promotion.getLostBytes() > 0;
+        return List.of(
+                new Cell(Long.toString(promotion.getEpoch())),
+                new Cell(Integer.toString(promotion.getNumber())),
+                new Cell(promotion.getHolder()),
+                new Cell(Integer.toUnsignedString(promotion.getTimeline())),
+                new Cell(Integer.toUnsignedString(promotion.getParentTimeline())),
+                new Cell(LsnText.of(promotion.getForkLsn())),
+                new Cell(
+                        hasLoss ? ByteText.of(promotion.getLostBytes()) : "none",
+                        hasLoss ? style::red : UnaryOperator.identity()),
+                new Cell(promotion.getReason()));
+    }
+
+    /** An array of promotions. */
+    public static String json(ClusterHistory history) {
+        return JsonText.of(json -> json.array(promotions -> {
+            for (int i = 0; i < history.getPromotionsCount(); i++) {
+                Promotion promotion = history.getPromotions(i);
+                PromotionCause cause = Promotions.cause(history, i);
+                promotions.object(fields -> write(fields, promotion, cause));
+            }
+        }));
+    }
+
+    private static void write(JsonText json, Promotion promotion, PromotionCause cause) throws IOException {
+        json.field("epoch", promotion.getEpoch());
+        json.field("number", promotion.getNumber());
+        json.field("holder", promotion.getHolder());
+        json.field("timeline", Integer.toUnsignedLong(promotion.getTimeline()));
+        json.field("parent_timeline", Integer.toUnsignedLong(promotion.getParentTimeline()));
+        json.field("fork_lsn", LsnText.of(promotion.getForkLsn()));
+        json.field("lost_bytes", promotion.getLostBytes());
+        json.field("reason", Words.orNull(promotion.getReason()));
+        json.field("reason_code", cause.code());
+    }
+}

@@ -1,0 +1,135 @@
+package io.quorate.client.status;
+
+import io.quorate.client.output.Style;
+import io.quorate.client.output.Words;
+import io.quorate.common.Durations;
+import io.quorate.common.status.BackupState;
+import io.quorate.common.status.DurabilitySummary;
+import io.quorate.common.status.WriteAvailability;
+import io.quorate.proto.v1.ClusterRelease;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.PauseState;
+import io.quorate.proto.v1.StatusSource;
+import io.quorate.proto.v1.Switchover;
+import io.quorate.proto.v1.SwitchoverKind;
+import java.util.Optional;
+
+/** The lines above the members: what holds for the cluster as a whole. */
+final class StatusHeader {
+    private final Style style;
+
+    StatusHeader(Style style) {
+        this.style = style;
+    }
+
+    String render(ClusterStatus status) {
+        return agreed(status) + "\n" + details(status);
+    }
+
+    /** All but the first line. */
+    String details(ClusterStatus status) {
+        StringBuilder lines = new StringBuilder();
+        lines.append(durability(DurabilitySummary.of(status))).append('\n');
+        if (status.getSettings().getEagerFailover()) {
+            lines.append("eager failover: on");
+            lines.append(status.getLease().getIsDoubted() ? style.yellow(", and the lease is doubted") : "");
+            lines.append('\n');
+        }
+        lines.append(lease(status)).append('\n');
+        Optional<BackupState> backups = BackupState.of(status);
+        if (backups.isPresent()) {
+            lines.append(backups(backups.get()));
+        }
+        if (Words.isPaused(status.getPause()).orElse(false)) {
+            lines.append(pause(status.getPause())).append('\n');
+        }
+        if (status.hasSwitchover()) {
+            lines.append(switchover(status.getSwitchover())).append('\n');
+        }
+        if (status.hasRelease()) {
+            lines.append(style.yellow(release(status.getRelease()))).append('\n');
+        }
+        return lines.toString();
+    }
+
+    /** Who writes, as the agents' page begins. */
+    String verdict(ClusterStatus status) {
+        WriteAvailability availability = WriteAvailability.of(status);
+        return availability.writes() == WriteAvailability.Writes.YES
+                ? style.bold(availability.headline())
+                : style.red(availability.headline() + ": " + availability.reason());
+    }
+
+    private String durability(DurabilitySummary summary) {
+        String description = "(" + summary.description() + ")";
+        return "durability: " + summary.mode() + " "
+                + (summary.level() == DurabilitySummary.Level.GOOD ? description : style.yellow(description));
+    }
+
+    String agreed(ClusterStatus status) {
+        String primary = status.getPrimary().isEmpty() ? style.red("none") : style.bold(status.getPrimary());
+        String paused = Words.isPaused(status.getPause())
+                .map(isPaused -> isPaused ? style.yellow("yes") : "no")
+                .orElse("not known");
+        boolean isConfirmed = status.getSource() == StatusSource.STATUS_SOURCE_QUORUM;
+        String source = Words.source(status.getSource());
+        return "cluster "
+                + status.getCluster()
+                + "   epoch "
+                + status.getEpoch()
+                + "   primary "
+                + primary
+                + "   coordinator "
+                + orNone(status.getCoordinator())
+                + "   paused "
+                + paused
+                + "   source "
+                + (isConfirmed ? source : style.yellow(source));
+    }
+
+    private static String lease(ClusterStatus status) {
+        if (!status.hasLease()) {
+            return "lease: none";
+        }
+        String holder = "lease: " + status.getLease().getHolder() + ", epoch "
+                + status.getLease().getEpoch() + ", ";
+        if (status.getPause().getKind() == PauseState.Kind.KIND_PAUSED) {
+            return holder + "held without renewals while paused";
+        }
+        if (!status.hasLeaseRemainingMs()) {
+            return holder + "time left not known";
+        }
+        long remaining = status.getLeaseRemainingMs();
+        return holder + (remaining > 0 ? Durations.formatSeconds(remaining) + " left" : "has run out");
+    }
+
+    private String backups(BackupState state) {
+        StringBuilder lines = new StringBuilder(state.alarms().isEmpty() ? state.words() : style.yellow(state.words()));
+        state.work().forEach(work -> lines.append('\n').append(work));
+        return lines.append('\n').toString();
+    }
+
+    private String pause(PauseState pause) {
+        String by = pause.getRequestedBy().isEmpty() ? "" : " by " + pause.getRequestedBy();
+        String text = pause.getKind() == PauseState.Kind.KIND_RESUMING
+                ? "resuming: automatic actions come back with the holder's next renewal"
+                : "paused" + by + ": no automatic failover until 'clusterctl resume'";
+        return style.yellow(text);
+    }
+
+    private static String switchover(Switchover switchover) {
+        String kind = switchover.getKind() == SwitchoverKind.SWITCHOVER_KIND_FAILOVER ? "failover" : "switchover";
+        String by = switchover.getRequestedBy().isEmpty() ? "" : ", requested by " + switchover.getRequestedBy();
+        return kind + " " + switchover.getId() + " under way: " + orNone(switchover.getFrom()) + " -> "
+                + orNone(switchover.getTo()) + by;
+    }
+
+    private static String release(ClusterRelease release) {
+        return (release.getIsFinished() ? "released by " : "being released by ") + release.getRequestedBy()
+                + ", with the data of " + release.getHolder();
+    }
+
+    private static String orNone(String name) {
+        return name.isEmpty() ? "none" : name;
+    }
+}

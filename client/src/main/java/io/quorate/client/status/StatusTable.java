@@ -1,0 +1,126 @@
+package io.quorate.client.status;
+
+import io.quorate.client.output.LineWidth;
+import io.quorate.client.output.Style;
+import io.quorate.client.output.TextTable;
+import io.quorate.client.output.TextTable.Cell;
+import io.quorate.common.ByteText;
+import io.quorate.common.status.EpochBegin;
+import io.quorate.common.status.MemberRole;
+import io.quorate.common.status.MemberState;
+import io.quorate.common.status.MemberView;
+import io.quorate.common.status.WritablePrimary;
+import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.StatusSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/** {@code clusterctl status} for people: what the cluster agreed on, its members, and what to do. */
+public final class StatusTable {
+    private static final List<String> HEADINGS =
+            List.of("NAME", "ROLE", "STATE", "TL", "LSN", "LAG", "UPSTREAM", "ENDPOINT");
+    private static final String NOT_KNOWN = "-";
+
+    private final Style style;
+    private final LineWidth width;
+
+    public StatusTable(Style style) {
+        this(style, LineWidth.UNLIMITED);
+    }
+
+    public StatusTable(Style style, LineWidth width) {
+        this.style = style;
+        this.width = width;
+    }
+
+    /** Lines, each ended by a line feed. */
+    public String render(ClusterStatus status) {
+        List<MemberView> members =
+                status.getMembersList().stream().map(MemberView::of).toList();
+        return width.fit(new StatusHeader(style).render(status))
+                + "\n"
+                + table(members)
+                + width.fit(underWay(members) + new ProblemText(style).render(status));
+    }
+
+    /**
+     * For {@code --watch}, in the order of the agents' page: who writes and what the last change has cost, what is wrong, the members, the lease
+     * and backups, the last epochs.
+     *
+     * @param history empty when it could not be had
+     */
+    public String watched(ClusterStatus status, Optional<ClusterHistory> history) {
+        List<MemberView> members =
+                status.getMembersList().stream().map(MemberView::of).toList();
+        Optional<List<EpochBegin>> epochs =
+                history.map(known -> EpochBegin.of(known, status.getSettings().getDurability()));
+        StatusHeader header = new StatusHeader(style);
+        // Without a primary that writes, it would be taken for a word on the present trouble.
+        boolean isWritable = status.getSource() == StatusSource.STATUS_SOURCE_QUORUM
+                && WritablePrimary.obstacle(status).isEmpty();
+        String change = isWritable
+                ? epochs.map(known -> HistoryText.lastChange(known, style))
+                        .orElse("last change of primary: not known\n")
+                : "";
+        return width.fit(header.agreed(status) + "\n" + header.verdict(status) + "\n" + change
+                        + new ProblemText(style).render(status))
+                + "\n"
+                + table(members)
+                + width.fit(underWay(members) + "\n" + header.details(status)
+                        + epochs.map(known -> HistoryText.lastEpochs(known, style))
+                                .orElse(""));
+    }
+
+    private String table(List<MemberView> members) {
+        TextTable table = new TextTable(HEADINGS, Set.of("TL", "LSN", "LAG"));
+        members.forEach(member -> table.add(row(member)));
+        return table.render();
+    }
+
+    private List<Cell> row(MemberView member) {
+        return List.of(
+                new Cell(member.name()),
+                new Cell(member.role().word(), roleEmphasis(member.role())),
+                new Cell(member.state().map(MemberState::word).orElse(NOT_KNOWN), stateEmphasis(member)),
+                new Cell(text(member.timeline())),
+                new Cell(text(member.lsn())),
+                new Cell(text(member.lagBytes().map(ByteText::of))),
+                new Cell(text(member.upstream())),
+                new Cell(text(member.endpoint())));
+    }
+
+    private UnaryOperator<String> roleEmphasis(MemberRole role) {
+        return role == MemberRole.PRIMARY ? style::bold : UnaryOperator.identity();
+    }
+
+    private UnaryOperator<String> stateEmphasis(MemberView member) {
+        if (member.state().isEmpty()) {
+            return style::yellow;
+        }
+        return switch (member.state().get()) {
+            case RUNNING, STREAMING -> UnaryOperator.identity();
+            case CATCHING_UP, CLONING, REWINDING, STARTING -> style::yellow;
+            case STOPPED, FENCED, UNREACHABLE -> style::red;
+        };
+    }
+
+    private static String text(Optional<?> value) {
+        return value.map(Object::toString).orElse(NOT_KNOWN);
+    }
+
+    private static String underWay(List<MemberView> members) {
+        StringBuilder lines = new StringBuilder();
+        for (MemberView member : members) {
+            member.operation()
+                    .ifPresent(operation -> lines.append("under way on ")
+                            .append(member.name())
+                            .append(": ")
+                            .append(operation)
+                            .append('\n'));
+        }
+        return lines.isEmpty() ? "" : "\n" + lines;
+    }
+}

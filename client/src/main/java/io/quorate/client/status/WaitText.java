@@ -1,0 +1,54 @@
+package io.quorate.client.status;
+
+import io.quorate.client.model.AwaitedState;
+import io.quorate.client.output.JsonText;
+import io.quorate.common.Durations;
+import io.quorate.proto.v1.ClusterStatus;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** What {@code clusterctl wait} says while it waits, and what came of it. */
+public final class WaitText {
+    private static final double MS_PER_SECOND = 1_000.0;
+
+    private final AwaitedState awaited;
+
+    public WaitText(AwaitedState awaited) {
+        this.awaited = awaited;
+    }
+
+    /** One line without a line feed: time since the start, and everything that is missing. */
+    public static String progress(long elapsedMs, List<String> missing) {
+        return String.format(Locale.ROOT, "%7.2f s  %s", elapsedMs / MS_PER_SECOND, String.join("; ", missing));
+    }
+
+    /**
+     * One line ended by a line feed.
+     *
+     * @param missing empty when the state was reached
+     */
+    public String result(Optional<ClusterStatus> last, List<String> missing, long elapsedMs) {
+        String after = awaited.text() + " after " + Durations.formatSeconds(elapsedMs) + ": ";
+        return missing.isEmpty()
+                ? after + last.map(WaitText::summary).orElse("") + "\n"
+                : "not " + after + String.join("; ", missing) + "\n";
+    }
+
+    private static String summary(ClusterStatus status) {
+        String primary = status.getPrimary().isEmpty() ? "no primary" : status.getPrimary() + " is primary";
+        return primary + ", epoch " + status.getEpoch();
+    }
+
+    /** One JSON object. */
+    public String json(Optional<ClusterStatus> last, List<String> missing, long elapsedMs) {
+        return JsonText.of(json -> json.object(fields -> {
+            fields.field("for", awaited.text());
+            fields.field("reached", missing.isEmpty());
+            fields.texts("missing", missing);
+            fields.text("primary", last.map(ClusterStatus::getPrimary).filter(name -> !name.isEmpty()));
+            fields.number("epoch", last.map(ClusterStatus::getEpoch));
+            fields.field("elapsed_ms", elapsedMs);
+        }));
+    }
+}

@@ -1,0 +1,61 @@
+package io.quorate.client.upgrade;
+
+import io.quorate.client.Outcome;
+import io.quorate.proto.v1.RetainedData;
+import io.quorate.proto.v1.UpgradeProgress;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/**
+ * What the nodes have answered to the check of {@code upgrade-server}.
+ *
+ * @param obstacles each begins with its node
+ * @param warnings each begins with the nodes that have reported it
+ * @param unchecked nodes whose agent is too old to run all checks
+ * @param returnsTo the data that {@code --back} returns to, if the primary's agent reports them
+ */
+public record UpgradeReport(
+        List<String> obstacles, List<String> warnings, List<String> unchecked, Optional<RetainedData> returnsTo) {
+    public UpgradeReport {
+        obstacles = List.copyOf(obstacles);
+        warnings = List.copyOf(warnings);
+        unchecked = List.copyOf(unchecked);
+    }
+
+    /** A node that did not answer is an obstacle. */
+    public static UpgradeReport of(SortedMap<String, Outcome<UpgradeProgress>> answers) {
+        List<String> obstacles = new ArrayList<>();
+        List<String> unchecked = new ArrayList<>();
+        List<RetainedData> retained = new ArrayList<>();
+        Map<String, List<String>> nodesByWarning = new LinkedHashMap<>();
+        answers.forEach((node, answer) -> {
+            answer.obstacle()
+                    .ifPresent(reason -> obstacles.add(reason.startsWith(node + ": ") ? reason : node + ": " + reason));
+            if (answer instanceof Outcome.Done<UpgradeProgress> done) {
+                UpgradeProgress last = done.value();
+                last.getWarningsList()
+                        .forEach(text -> nodesByWarning
+                                .computeIfAbsent(text, none -> new ArrayList<>())
+                                .add(node));
+                if (!last.getWarningsChecked()) {
+                    unchecked.add(node);
+                }
+                if (last.hasReturnsTo()) {
+                    retained.add(last.getReturnsTo());
+                }
+            }
+        });
+        List<String> warnings = new ArrayList<>();
+        nodesByWarning.forEach((text, nodes) -> warnings.add(String.join(", ", nodes) + ": " + text));
+        return new UpgradeReport(
+                obstacles, warnings, unchecked, retained.stream().findFirst());
+    }
+
+    public static UpgradeReport refused(String obstacle) {
+        return new UpgradeReport(List.of(obstacle), List.of(), List.of(), Optional.empty());
+    }
+}

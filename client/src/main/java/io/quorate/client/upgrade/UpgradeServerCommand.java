@@ -1,0 +1,170 @@
+package io.quorate.client.upgrade;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.Requester;
+import io.quorate.client.invocation.StepOptions;
+import io.quorate.client.invocation.TimeOfDay;
+import io.quorate.client.invocation.Timeouts;
+import io.quorate.client.model.DataNodes;
+import io.quorate.client.output.ProgressLine;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.RetainedData;
+import io.quorate.proto.v1.UpgradeProgress;
+import io.quorate.proto.v1.UpgradeServerRequest;
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Takes the cluster to another major release of PostgreSQL. */
+@Command(
+        name = "upgrade-server",
+        sortOptions = false,
+        description = {
+            "Takes the cluster to a later major release of PostgreSQL, with pg_upgrade on the primary.",
+            "Install its packages on each node first. Nobody can write meanwhile; then the standbys are cloned anew.",
+            "Whatever fails leaves the old data in use. They stay beside the new ones, and --back returns to them."
+        },
+        footer = {"  clusterctl upgrade-server --to 17 --check", "  clusterctl upgrade-server --to 17"})
+public final class UpgradeServerCommand implements Callable<Integer> {
+    private static final Duration QUESTION = Duration.ofSeconds(10);
+    private static final Duration CHECK = Duration.ofMinutes(30);
+    private static final Duration UPGRADE = Duration.ofDays(2);
+
+    private final Invocation invocation;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--to", paramLabel = "RELEASE", description = "The major release, such as 18.")
+    private int release;
+
+    @Option(names = "--check", description = "Only say what speaks against it on each node, as --dry-run does.")
+    private boolean isCheck;
+
+    @Option(
+            names = "--link",
+            description = "Share the files instead of copying them: quick, needs no room, and has no way back.")
+    private boolean isLinked;
+
+    @Option(
+            names = "--back",
+            description =
+                    "Return to the data that the last upgrade, restore or return replaced. What was written since is lost.")
+    private boolean isBack;
+
+    @Mixin
+    private final StepOptions steps = new StepOptions();
+
+    public UpgradeServerCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        if (isBack == (release > 0) || release < 0 || (isBack && isLinked)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "give --to with a major release such as 18 (and --link, if you want), or --back");
+        }
+        boolean mustAsk = !isCheck && Confirmation.isNeeded(invocation, spec.commandLine(), steps);
+        try (ClusterClient client = invocation.connect()) {
+            return invocation
+                    .report(client.status(invocation.atLeast(QUESTION)), status -> upgrade(client, status, mustAsk))
+                    .number();
+        }
+    }
+
+    private ExitCode upgrade(ClusterClient client, ClusterStatus status, boolean mustAsk) {
+        Timeouts since = Timeouts.of(Duration.ZERO);
+        Outcome<SortedMap<String, Outcome<UpgradeProgress>>> checked = check(client, status);
+        if (!(checked instanceof Outcome.Done<SortedMap<String, Outcome<UpgradeProgress>>> answers)) {
+            return printCheck(status, UpgradeReport.refused(checked.obstacle().orElseThrow()), since);
+        }
+        UpgradeReport report = UpgradeReport.of(answers.value());
+        if (!report.obstacles().isEmpty() || isCheck || steps.isDryRun()) {
+            return printCheck(status, report, since);
+        }
+        UpgradeText text = text(status, report);
+        text.remarks().lines().forEach(invocation::progress);
+        if (mustAsk && !Confirmation.isGiven(invocation, text.question(status.getCluster(), isLinked))) {
+            return ExitCode.REFUSED;
+        }
+        UpgradeServerRequest request = request(false)
+                .setExpectedSystem(report.returnsTo()
+                        .map(RetainedData::getSystemIdentifier)
+                        .orElse(0L))
+                .build();
+        Timeouts patience = Timeouts.of(invocation.timeout(UPGRADE));
+        Outcome<UpgradeProgress> outcome = invocation
+                .progressWait(UPGRADE)
+                .call(
+                        client,
+                        status.getPrimary(),
+                        timeout -> client.upgrade(status, request, progress -> tell(progress, patience), timeout));
+        return invocation.report(outcome, last -> {
+            // The primary has checked again just before it stopped, so its latest warnings are the ones that apply.
+            SortedMap<String, Outcome<UpgradeProgress>> latest = new TreeMap<>(answers.value());
+            latest.put(status.getPrimary(), outcome);
+            UpgradeText result = text(status, UpgradeReport.of(latest));
+            long elapsed = patience.elapsed().toMillis();
+            invocation.result(() -> result.json(false, elapsed), () -> result.done(elapsed));
+            return ExitCode.OK;
+        });
+    }
+
+    private ExitCode printCheck(ClusterStatus status, UpgradeReport report, Timeouts since) {
+        UpgradeText text = text(status, report);
+        invocation.result(() -> text.json(true, since.elapsed().toMillis()), text::checked);
+        return report.obstacles().isEmpty() ? ExitCode.OK : ExitCode.REFUSED;
+    }
+
+    private UpgradeText text(ClusterStatus status, UpgradeReport report) {
+        return new UpgradeText(release, isBack, status.getPrimary(), report, TimeOfDay.clock(true));
+    }
+
+    /** Returns the answer of each node with a PostgreSQL, by name. */
+    private Outcome<SortedMap<String, Outcome<UpgradeProgress>>> check(ClusterClient client, ClusterStatus status) {
+        if (status.getPrimary().isEmpty()) {
+            return new Outcome.Refused<>("there is no primary");
+        }
+        return invocation
+                .progressWaitAtLeast(CHECK)
+                .call(
+                        client,
+                        status.getPrimary(),
+                        timeout -> new Outcome.Done<>(client.checkUpgrade(
+                                status,
+                                new TreeSet<>(DataNodes.names(status)),
+                                request(true).build(),
+                                timeout)));
+    }
+
+    private UpgradeServerRequest.Builder request(boolean isDryRun) {
+        return UpgradeServerRequest.newBuilder()
+                .setDryRun(isDryRun)
+                .setRelease(release)
+                .setLink(isLinked)
+                .setBack(isBack)
+                .setShowsWarnings(true)
+                .setRequestedBy(Requester.name());
+    }
+
+    private void tell(UpgradeProgress progress, Timeouts since) {
+        if (!progress.getFinished()) {
+            invocation.progress(ProgressLine.of(
+                    since.elapsed().toMillis(), isBack ? "back" : "upgrade-server", progress.getPhase()));
+        }
+    }
+}

@@ -1,0 +1,185 @@
+package io.quorate.client.backup;
+
+import static io.quorate.client.FakeClusterService.failing;
+import static io.quorate.client.FakeClusterService.with;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import io.quorate.client.FakeAgent;
+import io.quorate.client.Statuses;
+import io.quorate.client.cli.Typed;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.proto.v1.Backup;
+import io.quorate.proto.v1.BackupFigures;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.GetBackupsReply;
+import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.RunBackupRequest;
+import io.quorate.proto.v1.UpgradeProgress;
+import io.quorate.proto.v1.UpgradeServerRequest;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class BackupCommandTest {
+    private static final GetBackupsReply ONE = GetBackupsReply.newBuilder()
+            .addBackups(Backup.newBuilder()
+                    .setLabel("20261223-104625F")
+                    .setType("full")
+                    .setStartedAtMs(1_798_022_785_000L)
+                    .setEndedAtMs(1_798_022_789_000L)
+                    .setDatabaseBytes(29_000_000)
+                    .setStoredBytes(4_000_000)
+                    .setFormer(true))
+            .build();
+
+    private final FakeAgent primary = new FakeAgent();
+    private final FakeAgent standby = new FakeAgent();
+
+    @BeforeEach
+    void tell() {
+        List<UpgradeProgress> steps = List.of(
+                UpgradeProgress.newBuilder()
+                        .setPhase("made the backup 20261223-104625F")
+                        .build(),
+                UpgradeProgress.newBuilder().setFinished(true).build());
+        primary.service()
+                .status(with(Statuses.healthy()
+                        .clearMembers()
+                        .addMembers(at(Statuses.primary("n1"), primary))
+                        .addMembers(at(Statuses.standby("n2"), standby))
+                        .build()))
+                .upgrade(with(steps))
+                .backups(with(ONE));
+        standby.service()
+                .upgrade(with(steps))
+                .backups(with(ONE.toBuilder()
+                        .setProvedLabel("20261223-104625F")
+                        .setProvedAtMs(1_798_022_800_000L)
+                        .build()));
+    }
+
+    private static MemberStatus.Builder at(MemberStatus.Builder member, FakeAgent agent) {
+        return Statuses.changeRecord(
+                member, record -> record.setApiAddress(agent.endpoint().toString()));
+    }
+
+    @AfterEach
+    void close() {
+        primary.close();
+        standby.close();
+    }
+
+    private Typed.Result run(String... arguments) {
+        return new Typed().endpoints(primary.endpoint()).run(arguments);
+    }
+
+    @Test
+    void the_list_has_the_proof_of_whichever_node_made_it() {
+        Typed.Result table = run("backup", "list");
+        assertThat(table.out()).contains("20261223-104625F  full", "of replaced data", "Last proved: 20261223-104625F");
+        assertThat(run("backup", "list", "-o", "json").out())
+                .contains("\"ended_at\": \"2026-12-23T10:46:29Z\"", "\"proved_at\": \"2026-12-23T10:46:40Z\"");
+    }
+
+    @Test
+    void a_list_that_nobody_has_tells_why() {
+        primary.service().backups(failing(Status.FAILED_PRECONDITION.withDescription("n1: no backups")));
+        standby.service().backups(failing(Status.FAILED_PRECONDITION.withDescription("n2: no backups")));
+        Typed.Result result = run("backup", "list");
+        assertThat(result.err()).contains("no backups");
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+    }
+
+    @Test
+    void backups_are_made_on_the_primary_and_proved_on_a_standby() {
+        assertThat(run("backup", "now", "--type", "full").out()).isEqualTo("n1 made the backup 20261223-104625F\n");
+        assertThat(run("backup", "verify").status()).isEqualTo(ExitCode.OK.number());
+
+        assertThat(primary.service().commands())
+                .as("the status tells of no backup, so the proof waits for the first")
+                .map(RunBackupRequest.class::cast)
+                .map(made -> made.getType() + " " + made.getOnlyIfDue() + " " + made.getProve())
+                .containsExactly("full false false", " true false");
+        assertThat(standby.service().commands())
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        RunBackupRequest.class,
+                        made -> assertThat(made.getProve()).isTrue());
+    }
+
+    private void tell(BackupFigures.Builder ofPrimary, BackupFigures.Builder ofStandby) {
+        ClusterStatus.Builder status = Statuses.healthy();
+        status.getMembersBuilder(0)
+                .getStatusBuilder()
+                .setSystemIdentifier(status.getSystemIdentifier())
+                .setBackups(ofPrimary.setWanted(true));
+        status.getMembersBuilder(1)
+                .getStatusBuilder()
+                .setSystemIdentifier(status.getSystemIdentifier())
+                .setBackups(ofStandby.setWanted(true));
+        status.getMembersBuilderList()
+                .forEach(member -> member.getMemberBuilder()
+                        .setApiAddress(primary.endpoint().toString()));
+        primary.service().status(with(status.build()));
+    }
+
+    @Test
+    void status_and_check_tell_the_age_of_the_last_proof_and_its_failure() {
+        BackupFigures.Builder made = BackupFigures.newBuilder().setBackupAgeMs(600_000);
+        tell(made, BackupFigures.newBuilder());
+        assertThat(run("check", "--nagios", "backup").out()).contains("WARNING", "last proved backup: none");
+
+        tell(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000));
+        assertThat(run("status").out()).contains("last backup: 10 min ago, last proved backup: 7 h ago\n");
+        assertThat(run("status", "-o", "json").out()).contains("\"proof_age_ms\": 253");
+        assertThat(run("check", "backup").status()).isEqualTo(ExitCode.OK.number());
+
+        tell(made, BackupFigures.newBuilder().setProofAgeMs(25_300_000).addAlarms("proof_failed"));
+        assertThat(run("check", "--nagios", "backup").out()).contains("CRITICAL", "proof failed");
+
+        tell(made.addAlarms("backup_damaged"), BackupFigures.newBuilder().setProofAgeMs(1));
+        assertThat(run("check", "--nagios", "backup").out()).contains("CRITICAL", "backup damaged");
+    }
+
+    @Test
+    void the_check_is_not_ok_while_the_primary_does_not_report() {
+        ClusterStatus.Builder status = Statuses.healthy();
+        status.getMembersBuilder(1)
+                .getStatusBuilder()
+                .setSystemIdentifier(status.getSystemIdentifier())
+                .setBackups(BackupFigures.newBuilder()
+                        .setWanted(true)
+                        .setBackupAgeMs(1)
+                        .setProofAgeMs(1));
+        status.getMembersBuilderList()
+                .forEach(member -> member.getMemberBuilder()
+                        .setApiAddress(primary.endpoint().toString()));
+        primary.service().status(with(status.build()));
+
+        assertThat(run("check", "--nagios", "backup").out()).contains("UNKNOWN", "no primary reports");
+    }
+
+    @Test
+    void a_restore_is_checked_first() {
+        Typed.Result result = run("restore", "--to", "2026-12-23 07:33:11+01", "--yes");
+        assertThat(result.out()).contains("n1 takes writes", "restore --undo").doesNotContain("upgrade");
+        assertThat(primary.service().commands())
+                .map(UpgradeServerRequest.class::cast)
+                .map(UpgradeServerRequest::getDryRun)
+                .containsExactly(true, false);
+        assertThat(((UpgradeServerRequest) primary.service().commands().get(1)).getRestore())
+                .isEqualTo("2026-12-23T07:33:11+01:00");
+    }
+
+    @Test
+    void a_restore_that_is_impossible_changes_nothing() {
+        primary.service().upgrade(failing(Status.FAILED_PRECONDITION.withDescription("n1: there is no room")));
+        Typed.Result result = run("restore", "--yes");
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(result.err()).contains("there is no room");
+        assertThat(primary.service().commands()).hasSize(1);
+        assertThat(run("restore", "--to", "yesterday").status()).isEqualTo(ExitCode.USAGE.number());
+    }
+}

@@ -1,0 +1,73 @@
+package io.quorate.client.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.client.settings.SettingsDraft;
+import io.quorate.proto.v1.Parameter;
+import io.quorate.proto.v1.SettingsVersion;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class BackupSettingsTest {
+    private static final SettingsVersion BEFORE = SettingsVersion.newBuilder()
+            .setNumber(3)
+            .addParameters(Parameter.newBuilder().setName("work_mem").setValue("7MB"))
+            .addHbaLines("host all all all scram-sha-256")
+            .build();
+
+    @Test
+    void a_repository_is_enough() {
+        SettingsDraft draft = BackupSettings.of(BEFORE).with(Map.of(BackupSettings.REPOSITORY, "/srv/backup"), "shop");
+        assertThat(draft.parameters())
+                .containsEntry("work_mem", "7MB")
+                .containsEntry("archive_mode", "on")
+                .containsEntry("archive_timeout", "60s")
+                .containsEntry("backup.stanza", "shop")
+                .doesNotContainKey("backup.keep");
+        assertThat(draft.hbaLines()).hasSize(1);
+    }
+
+    @Test
+    void what_was_set_before_stays() {
+        SettingsDraft first = BackupSettings.of(BEFORE).with(Map.of(BackupSettings.KEEP, "7"), "shop");
+        SettingsDraft again = new BackupSettings(first).with(Map.of(BackupSettings.STANZA, "main"), "shop");
+        assertThat(again.parameters()).containsEntry("backup.keep", "7").containsEntry("backup.stanza", "main");
+        assertThat(new BackupSettings(again).off().parameters())
+                .containsEntry("archive_mode", "on")
+                .noneSatisfy((name, value) -> assertThat(name).startsWith("backup."));
+    }
+
+    @Test
+    void dumps_need_a_directory_and_no_archive() {
+        SettingsDraft draft = BackupSettings.of(BEFORE).withDumps(Map.of("dump.directory", "/srv/dumps"));
+        assertThat(draft.parameters()).containsOnlyKeys("work_mem", "dump.directory");
+        assertThat(new BackupSettings(draft).withoutDumps().parameters()).containsOnlyKeys("work_mem");
+        assertThatThrownBy(() -> BackupSettings.of(BEFORE).withDumps(Map.of("dump.keep_daily", "3")))
+                .hasMessageContaining("--directory");
+    }
+
+    /** The shell gets the path as it was typed, after PostgreSQL has put in the name of the file. */
+    @Test
+    void a_path_is_text_in_the_shell() throws IOException, InterruptedException {
+        String path = "/srv/it's $(date) 100%";
+        String command = BackupSettings.of(BEFORE)
+                .with(Map.of(BackupSettings.REPOSITORY, path), "shop")
+                .parameters()
+                .getOrDefault("archive_command", "")
+                .replace("%%", "\0")
+                .replace("%p", "pg_wal/1")
+                .replace("\0", "%");
+        Process shell = new ProcessBuilder(
+                        List.of("/bin/sh", "-c", "pgbackrest() { printf '%s\\n' \"$@\"; }; " + command))
+                .redirectErrorStream(true)
+                .start();
+        assertThat(shell.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                .contains("--repo1-path=" + path + "\n", "archive-push\npg_wal/1\n");
+    }
+}

@@ -1,0 +1,56 @@
+package io.quorate.client.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.client.FakeAgent;
+import io.quorate.client.cli.Typed;
+import io.quorate.client.invocation.ExitCode;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Timeout(60)
+class FollowCommandTest {
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            --file=DIR/f --socket=DIR/s                           | Missing required option: '--pgbouncer'
+            --pgbouncer --file=DIR/f --socket=DIR/s --drain=11    | --drain is 11000ms, expected at most 10s
+            --pgbouncer --file=DIR/f --socket=DIR/s --max-pause=5 | --max-pause is 5000ms, expected more than --drain, which is 5000ms
+            --pgbouncer --file=DIR/f --socket=DIR                 | --socket is 'DIR', expected a socket
+            --pgbouncer --file=DIR/no/f --socket=DIR/s            | --file DIR/no/f cannot be replaced: allowed is a file in a directory
+            --pgbouncer --file=DIR --socket=DIR/s                 | --file DIR: is no file of databases
+            """)
+    void what_is_typed_wrong_is_named(String options, String message) {
+        String typed = "follow " + options.replace("DIR", directory.toString());
+
+        Typed.Result result = new Typed().run(typed.split(" ", -1));
+
+        assertThat(result.err()).contains(message.replace("DIR", directory.toString()));
+        assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
+    }
+
+    @Test
+    void agents_that_know_no_followers_end_it_and_nothing_is_written() {
+        try (FakeAgent old = new FakeAgent()) {
+            Typed.Result result = new Typed()
+                    .endpoints(old.endpoint())
+                    .run(
+                            "follow",
+                            "--pgbouncer",
+                            "--file=" + directory.resolve("f"),
+                            "--socket=" + directory.resolve("s"));
+
+            assertThat(result.err())
+                    .contains("PgBouncer does not answer at " + directory.resolve("s"))
+                    .contains("refused: " + old.endpoint() + ": is of a release that knows no followers");
+            assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+            assertThat(directory).isEmptyDirectory();
+        }
+    }
+}

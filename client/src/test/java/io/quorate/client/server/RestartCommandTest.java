@@ -1,0 +1,268 @@
+package io.quorate.client.server;
+
+import static io.quorate.client.FakeClusterService.failing;
+import static io.quorate.client.FakeClusterService.with;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.quorate.client.Endpoint;
+import io.quorate.client.FakeAgent;
+import io.quorate.client.NodeAnswers;
+import io.quorate.client.Statuses;
+import io.quorate.client.cli.Typed;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.proto.v1.CheckNodeReply;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.PendingRestart;
+import io.quorate.proto.v1.ReloadServerReply;
+import io.quorate.proto.v1.RestartServerReply;
+import io.quorate.proto.v1.RestartServerRequest;
+import io.quorate.proto.v1.SwitchoverProgress;
+import io.quorate.proto.v1.SwitchoverRequest;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class RestartCommandTest {
+    private static final PendingRestart SETTING =
+            PendingRestart.newBuilder().setParameter("max_connections").build();
+
+    private final FakeAgent n1 = new FakeAgent();
+    private final FakeAgent n2 = new FakeAgent();
+    private final FakeAgent n3 = new FakeAgent();
+
+    @BeforeEach
+    void tell() {
+        n1.service().status(with(status("n1").build())).steps(this::switchOver);
+        Stream.of(n1, n2, n3)
+                .forEach(agent -> agent.service()
+                        .restart(with(RestartServerReply.getDefaultInstance()))
+                        .reload(with(ReloadServerReply.getDefaultInstance()))
+                        .check(with(waiting(List.of()))));
+    }
+
+    private void switchOver(StreamObserver<SwitchoverProgress> observer) {
+        n1.service()
+                .status(with(status("n2")
+                        .setMembers(0, at(Statuses.standby("n1"), n1.endpoint()))
+                        .setMembers(1, at(Statuses.primary("n2"), n2.endpoint()))
+                        .build()));
+        with(List.of(SwitchoverProgress.newBuilder()
+                        .setFinished(true)
+                        .setSucceeded(true)
+                        .setPrimary("n2")
+                        .build()))
+                .accept(observer);
+    }
+
+    private ClusterStatus.Builder status(String primary) {
+        return Statuses.healthy()
+                .setPrimary(primary)
+                .setMembers(0, at(Statuses.primary("n1"), n1.endpoint()))
+                .setMembers(1, at(Statuses.standby("n2"), n2.endpoint()))
+                .setMembers(2, at(Statuses.standby("n3"), n3.endpoint()));
+    }
+
+    private static MemberStatus.Builder at(MemberStatus.Builder member, Endpoint endpoint) {
+        return Statuses.changeRecord(member, record -> record.setApiAddress(endpoint.toString()));
+    }
+
+    @AfterEach
+    void close() {
+        n1.close();
+        n2.close();
+        n3.close();
+    }
+
+    private Typed.Result run(String... arguments) {
+        return new Typed().endpoints(n1.endpoint()).run(arguments);
+    }
+
+    /** Without the questions whether it could. */
+    private static long restarts(FakeAgent agent) {
+        return agent.service().commands().stream()
+                .filter(command -> command instanceof RestartServerRequest request && !request.getDryRun())
+                .count();
+    }
+
+    @Test
+    void standbys_come_first_and_the_primary_last_by_a_switchover() {
+        Typed.Result result = run("restart", "--yes");
+
+        assertThat(result.out()).startsWith("restart done after ").endsWith(": n2, n3, n1\n");
+        assertThat(result.err())
+                .containsSubsequence(
+                        "restarting   n2",
+                        "n2 streams again",
+                        "restarting   n3",
+                        "restarting   n1",
+                        "n1 streams again, n2 is primary");
+        assertThat(result.status()).isEqualTo(ExitCode.OK.number());
+        assertThat(restarts(n2)).isEqualTo(1);
+        assertThat(restarts(n3)).isEqualTo(1);
+        assertThat(restarts(n1)).isZero();
+    }
+
+    @Test
+    void a_switchover_that_is_refused_right_after_it_was_possible_is_asked_for_again() {
+        AtomicInteger refusals = new AtomicInteger();
+        n1.service().steps(observer -> {
+            boolean isReal = n1.service().commands().stream()
+                    .reduce((before, last) -> last)
+                    .filter(last -> last instanceof SwitchoverRequest request && !request.getDryRun())
+                    .isPresent();
+            if (isReal && refusals.getAndIncrement() == 0) {
+                Status status = Status.FAILED_PRECONDITION.withDescription("n2 does not stream: it is catching up");
+                observer.onError(status.asRuntimeException());
+            } else {
+                switchOver(observer);
+            }
+        });
+
+        Typed.Result result = run("restart", "--yes");
+
+        assertThat(result.out()).startsWith("restart done after ").endsWith(": n2, n3, n1\n");
+        assertThat(refusals).hasValue(2);
+    }
+
+    @Test
+    void a_node_that_does_not_come_back_ends_it() {
+        // The first question finds that it can be, and so does the one right before. Who is answered asks again at
+        // once.
+        n2.service().restart(observer -> {
+            n2.service().restart(next -> {
+                n2.service().restart(failing(Status.FAILED_PRECONDITION.withDescription("n2: has not come back")));
+                with(RestartServerReply.getDefaultInstance()).accept(next);
+            });
+            with(RestartServerReply.getDefaultInstance()).accept(observer);
+        });
+
+        Typed.Result result = run("restart", "--yes");
+
+        assertThat(result.err()).contains("clusterctl: refused: n2: has not come back");
+        assertThat(result.out())
+                .startsWith("restart stopped at n2 after ")
+                .endsWith("; restarted: none; left as they were: n3, n1\n");
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(restarts(n3)).isZero();
+    }
+
+    @Test
+    void a_node_that_went_back_to_earlier_settings_ends_it_with_the_reason() {
+        CheckNodeReply.Builder earlier = NodeAnswers.reply("n2");
+        earlier.getServerBuilder().setSettingsVersion(6).setSettingsRefusal("PostgreSQL did not start: no memory");
+        n2.service().check(with(earlier.build()));
+
+        Typed.Result result = run("restart", "--yes", "-o", "json");
+
+        assertThat(result.out())
+                .contains(
+                        "\"stopped_at\": \"n2\"",
+                        "\"reason\": \"n2 was restarted with earlier settings, version 6: PostgreSQL did not start: no memory\"");
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(restarts(n2)).isEqualTo(1);
+        assertThat(restarts(n3)).isZero();
+    }
+
+    @Test
+    void what_is_refused_at_the_beginning_restarts_nobody() {
+        n3.service().restart(failing(Status.FAILED_PRECONDITION.withDescription("writes would wait")));
+
+        Typed.Result result = run("restart", "--yes");
+
+        assertThat(result.err()).contains("refused: writes would wait");
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(restarts(n2)).isZero();
+    }
+
+    @Test
+    void only_who_waits_for_a_restart_is_restarted_when_that_is_asked_for() {
+        Stream.of(n1, n2).forEach(agent -> agent.service().check(with(waiting(List.of()))));
+        n3.service().check(with(waiting(List.of(SETTING))));
+        assertThat(run("restart", "--pending", "--yes").out()).endsWith(": n3\n");
+        assertThat(restarts(n2)).isZero();
+        n3.service().check(with(waiting(List.of())));
+
+        assertThat(run("restart", "--pending", "--yes").out()).isEqualTo("no node has to be restarted\n");
+    }
+
+    @Test
+    void with_fewer_connections_the_primary_comes_first_and_each_standby_when_it_has_heard_of_it() {
+        PendingRestart lowered = SETTING.toBuilder().setPrimaryFirst(true).build();
+        Stream.of(n1, n2, n3).forEach(agent -> agent.service().check(with(waiting(List.of(lowered)))));
+        n1.service().restart(observer -> {
+            n1.service().restart(next -> {
+                n1.service().restart(last -> {
+                    n1.service().check(with(waiting(List.of())));
+                    Stream.of(n2, n3).forEach(agent -> agent.service().check(with(waiting(List.of(SETTING)))));
+                    with(RestartServerReply.getDefaultInstance()).accept(last);
+                });
+                with(RestartServerReply.getDefaultInstance()).accept(next);
+            });
+            with(RestartServerReply.getDefaultInstance()).accept(observer);
+        });
+
+        Typed.Result result = run("restart", "--pending", "--yes");
+
+        assertThat(result.out()).startsWith("restart done after ").endsWith(": n1, n2, n3\n");
+        assertThat(restarts(n1)).as("in place").isEqualTo(1);
+    }
+
+    @Test
+    void a_primary_that_did_not_start_with_less_ends_it() {
+        PendingRestart lowered = SETTING.toBuilder().setPrimaryFirst(true).build();
+        Stream.of(n1, n2, n3).forEach(agent -> agent.service().check(with(waiting(List.of(lowered)))));
+
+        Typed.Result result = run("restart", "--yes");
+
+        assertThat(result.err()).contains("n1 was restarted, and PostgreSQL did not start with less max_connections");
+        assertThat(restarts(n2)).isZero();
+    }
+
+    private static CheckNodeReply waiting(List<PendingRestart> settings) {
+        CheckNodeReply.Builder reply = NodeAnswers.reply("n");
+        reply.getServerBuilder().addAllPendingRestarts(settings);
+        return reply.build();
+    }
+
+    @Test
+    void the_primary_alone_is_restarted_in_place_when_that_is_asked_for() {
+        assertThat(run("restart", "--role", "primary", "--in-place", "--yes").out())
+                .endsWith(": n1\n");
+
+        assertThat(restarts(n1)).isEqualTo(1);
+        assertThat(run("restart", "--role", "standby", "--dry-run").out())
+                .isEqualTo("restart is possible: n2, n3 (dry run, nothing was changed)\n");
+    }
+
+    @Test
+    void wrong_arguments_are_exit_code_2() {
+        assertThat(run("restart", "n9", "--yes").err()).contains("'n9' is no node with a PostgreSQL, expected one of");
+        assertThat(run("restart", "n2", "--pending", "--yes").err()).contains("exclude each other");
+        assertThat(run("restart", "--role", "witness", "--yes").err())
+                .contains("--role: 'witness', expected one of standby, primary");
+        assertThat(run("restart", "n2").err()).contains("add --yes");
+        assertThat(run("reload", "n9").status()).isEqualTo(ExitCode.USAGE.number());
+    }
+
+    @Test
+    void a_reload_asks_every_node_and_tells_of_each() {
+        n3.service().reload(failing(Status.FAILED_PRECONDITION.withDescription("n3: line 4 cannot be read")));
+
+        Typed.Result result = run("reload");
+
+        assertThat(result.out()).isEqualTo("""
+                NODE  RELOADED  DETAIL
+                n1    yes
+                n2    yes
+                n3    no        n3: line 4 cannot be read
+                """);
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(run("reload", "n2").status()).isEqualTo(ExitCode.OK.number());
+    }
+}

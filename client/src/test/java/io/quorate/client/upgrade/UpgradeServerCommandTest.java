@@ -1,0 +1,174 @@
+package io.quorate.client.upgrade;
+
+import static io.quorate.client.FakeClusterService.failing;
+import static io.quorate.client.FakeClusterService.with;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import io.quorate.client.FakeAgent;
+import io.quorate.client.Statuses;
+import io.quorate.client.cli.Typed;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.RetainedData;
+import io.quorate.proto.v1.UpgradeProgress;
+import io.quorate.proto.v1.UpgradeServerRequest;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class UpgradeServerCommandTest {
+    private static final UpgradeProgress DONE = UpgradeProgress.newBuilder()
+            .setFinished(true)
+            .setWarningsChecked(true)
+            .build();
+
+    private final FakeAgent primary = new FakeAgent();
+    private final FakeAgent standby = new FakeAgent();
+
+    @BeforeEach
+    void tell() {
+        primary.service()
+                .status(with(Statuses.healthy()
+                        .clearMembers()
+                        .addMembers(at(Statuses.primary("n1"), primary))
+                        .addMembers(at(Statuses.standby("n2"), standby))
+                        .build()))
+                .upgrade(with(List.of(
+                        UpgradeProgress.newBuilder()
+                                .setPhase("pg_upgrade works")
+                                .build(),
+                        DONE)));
+        standby.service().upgrade(with(DONE));
+    }
+
+    private static MemberStatus.Builder at(MemberStatus.Builder member, FakeAgent agent) {
+        return Statuses.changeRecord(
+                member, record -> record.setApiAddress(agent.endpoint().toString()));
+    }
+
+    @AfterEach
+    void close() {
+        primary.close();
+        standby.close();
+    }
+
+    private Typed.Result run(String... arguments) {
+        return new Typed().endpoints(primary.endpoint()).run(arguments);
+    }
+
+    @Test
+    void the_primary_is_upgraded_after_every_node_has_been_asked() {
+        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+
+        assertThat(result.err()).contains("pg_upgrade works");
+        assertThat(result.out())
+                .startsWith("the upgrade to PostgreSQL 18 done after ")
+                .contains("n1 takes writes", "upgrade-server --back");
+        assertThat(result.status()).isEqualTo(ExitCode.OK.number());
+        assertThat(standby.service().commands())
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        UpgradeServerRequest.class,
+                        asked -> assertThat(asked.getDryRun()).isTrue());
+        assertThat(primary.service().commands()).hasSize(2);
+    }
+
+    @Test
+    void what_speaks_against_it_is_told_of_each_node_and_nothing_begins() {
+        standby.service()
+                .upgrade(failing(Status.FAILED_PRECONDITION.withDescription(
+                        "n2: the programs of PostgreSQL 18 are not installed on n2")));
+
+        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+
+        assertThat(result.out()).isEqualTo("""
+                the upgrade to PostgreSQL 18 is not possible yet:
+                - n2: the programs of PostgreSQL 18 are not installed on n2
+                """);
+        assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(primary.service().commands()).hasSize(1);
+    }
+
+    @Test
+    void a_check_changes_nothing_and_asks_nobody() {
+        assertThat(run("upgrade-server", "--to", "18", "--check").out())
+                .isEqualTo("the upgrade to PostgreSQL 18 is possible (nothing was changed)\n");
+        assertThat(run("upgrade-server", "--back", "--check", "-o", "json").out())
+                .contains("\"command\": \"upgrade-server\"", "\"back\": true", "\"obstacles\": [ ]");
+        assertThat(primary.service().commands())
+                .allSatisfy(asked ->
+                        assertThat(((UpgradeServerRequest) asked).getDryRun()).isTrue());
+    }
+
+    @Test
+    void warnings_appear_in_the_check_before_the_upgrade_and_in_the_result() {
+        UpgradeProgress phase =
+                UpgradeProgress.newBuilder().setPhase("checking").build();
+        primary.service()
+                .upgrade(with(List.of(
+                        phase,
+                        DONE.toBuilder()
+                                .addWarnings("REINDEX")
+                                .addWarnings("resume s")
+                                .build())));
+        standby.service()
+                .upgrade(with(
+                        List.of(phase, DONE.toBuilder().addWarnings("REINDEX").build())));
+        String warnings = "Warnings:\n- n1, n2: REINDEX\n- n1: resume s\n";
+
+        assertThat(run("upgrade-server", "--to", "18", "--check").out()).endsWith(warnings);
+        assertThat(run("upgrade-server", "--to", "18", "--check", "-o", "json").out())
+                .contains("\"n1: resume s\"");
+        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+        assertThat(result.err()).contains(warnings);
+        assertThat(result.out()).contains(warnings);
+    }
+
+    @Test
+    void an_earlier_agent_is_named_as_not_checked() {
+        primary.service()
+                .upgrade(with(UpgradeProgress.newBuilder().setFinished(true).build()));
+
+        assertThat(run("upgrade-server", "--to", "18", "--check").out())
+                .contains("was not fully checked", "- n1: not checked")
+                .doesNotContain("is possible", "n2");
+        assertThat(run("upgrade-server", "--to", "18", "--yes").out()).contains("n1: not checked", "vacuumdb");
+    }
+
+    @Test
+    void a_node_that_cannot_be_asked_is_an_obstacle() {
+        standby.service().upgrade(failing(Status.UNAVAILABLE));
+
+        Typed.Result result = run("upgrade-server", "--to", "18", "--yes");
+
+        assertThat(result.out()).contains("is not possible yet", "- n2: ");
+        assertThat(primary.service().commands()).hasSize(1);
+    }
+
+    @Test
+    void back_says_when_it_would_undo_a_restore() {
+        RetainedData.Builder data =
+                RetainedData.newBuilder().setPath("/srv/kept").setVersion(15).setPresentVersion(15);
+        primary.service().upgrade(with(DONE.toBuilder().setReturnsTo(data).build()));
+
+        assertThat(run("upgrade-server", "--back", "--check").out())
+                .contains("the last restore or undo replaced", "/srv/kept")
+                .doesNotContain("upgrade");
+    }
+
+    @Test
+    void a_command_line_names_one_direction() {
+        for (List<String> wrong : List.of(
+                List.of("upgrade-server"),
+                List.of("upgrade-server", "--to", "18", "--back"),
+                List.of("upgrade-server", "--to", "0"),
+                List.of("upgrade-server", "--back", "--link"))) {
+            Typed.Result result = run(wrong.toArray(String[]::new));
+            assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
+            assertThat(result.err()).contains("--to with a major release such as 18");
+        }
+        assertThat(primary.service().commands()).isEmpty();
+    }
+}

@@ -1,0 +1,261 @@
+package io.quorate.agent.adoption;
+
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.config.ConfigTree;
+import io.quorate.agent.postgres.config.FormerFiles;
+import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.config.OwnedSettings;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SettingsRules;
+import io.quorate.agent.postgres.config.UserFiles;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.SettingsCopy;
+import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.consensus.model.PermanentSlot;
+import io.quorate.consensus.model.PostgresSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a server that was there before Quorate is configured with, as settings of all nodes of the cluster that is founded on its data. Reads files
+ * only, and the same ones before an adoption and in it.
+ *
+ * @param settings for all nodes
+ * @param places where each of the parameters stands, by its name
+ * @param left what stays behind, each with the reason; no values, which may be secret
+ * @param obstacles why the server cannot be adopted like this
+ */
+public record AdoptedSettings(
+        PostgresSettings settings, Map<String, String> places, List<String> left, List<String> obstacles) {
+    /** Places that a server has for itself: on another host they may be another server's. */
+    private static final Set<String> OF_THIS_HOST = Set.of("external_pid_file", "stats_temp_directory");
+
+    private static final String SECRET =
+            "it looks like a secret, and everybody who may see the settings of all nodes would see it: it holds here only."
+                    + " Write it into postgresql.user.conf on each other node as well: the next primary needs it";
+
+    private static final String SLOTS = "max_replication_slots";
+
+    private static final int MOST_REASONS = 3;
+
+    /** As many as can ever follow. */
+    private static final int MOST_STANDBYS = SettingsRules.OWN_SLOTS;
+
+    /**
+     * @param ofAll what somebody has set for all nodes already: it wins
+     * @throws IOException when a file cannot be read; the message names it
+     */
+    static AdoptedSettings read(ServerContext on, PostgresSettings ofAll) throws IOException {
+        try {
+            return readAll(on, ofAll);
+        } catch (IllegalArgumentException tooLong) {
+            throw new IOException(config(on) + ": " + tooLong.getMessage(), tooLong);
+        }
+    }
+
+    private static AdoptedSettings readAll(ServerContext on, PostgresSettings ofAll) throws IOException {
+        Path copy = on.files().settingsCopy();
+        PostgresSettings earlier = joined(ofAll, SettingsCopy.read(copy).orElse(PostgresSettings.NONE));
+        UserFiles.requireLines(config(on));
+        Draft draft = new Draft(earlier);
+        lines(on).forEach(draft::take);
+        earlier.parameters()
+                .forEach((name, value) -> draft.put(
+                        name, value, ofAll.parameters().containsKey(name) ? "set for all nodes" : copy.toString()));
+        int slots = slots(on.files()).size() + earlier.slots().size();
+        if (slots > 0) {
+            draft.makeRoomFor(slots);
+        }
+        draft.leaveRefused();
+        return draft.with(AdoptedLines.read(on, earlier), on.settings().userHba());
+    }
+
+    /** The first ones win. */
+    private static PostgresSettings joined(PostgresSettings first, PostgresSettings second) {
+        Map<String, String> parameters = new TreeMap<>(second.parameters());
+        parameters.putAll(first.parameters());
+        Map<String, PermanentSlot> slots = new TreeMap<>();
+        Stream.of(second, first).forEach(each -> each.slots().forEach(slot -> slots.put(slot.name(), slot)));
+        return new PostgresSettings(
+                        parameters,
+                        joined(first.hbaLines(), second.hbaLines()),
+                        joined(first.identLines(), second.identLines()))
+                .withSlots(List.copyOf(slots.values()));
+    }
+
+    private static List<String> joined(List<String> first, List<String> second) {
+        return Stream.concat(first.stream(), second.stream()).distinct().toList();
+    }
+
+    /** In the order in which they count. Who has written this node's own file has seen the command line. */
+    private static List<ConfigTree.Line> lines(ServerContext on) throws IOException {
+        List<ConfigTree.Line> options = new FormerFiles(on.files()).options();
+        boolean isOwn = Files.exists(on.settings().userConfig());
+        List<ConfigTree.Line> lines = new ArrayList<>(isOwn ? options : List.of());
+        lines.addAll(ConfigTree.linesOf(config(on)));
+        lines.addAll(ConfigTree.linesOf(on.files().data().resolve(ServerFiles.AUTO_CONFIG)));
+        lines.addAll(isOwn ? List.of() : options);
+        return lines;
+    }
+
+    /**
+     * What the server would start with.
+     *
+     * @throws IOException when it had a file that is not known
+     */
+    static Path config(ServerContext on) throws IOException {
+        Path own = on.settings().userConfig();
+        if (Files.exists(own)) {
+            return own;
+        }
+        FormerFiles.Source former = new FormerFiles(on.files()).config();
+        if (!former.doubt().isEmpty()) {
+            throw new IOException(former.doubt() + ". Or copy the server's configuration to " + own);
+        }
+        return former.file();
+    }
+
+    /** Names of the slots that the server has, without those of nodes. */
+    static List<String> slots(ServerFiles files) throws IOException {
+        Path directory = files.data().resolve("pg_replslot");
+        if (Files.notExists(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(entry -> String.valueOf(entry.getFileName()))
+                    .filter(name -> !name.contains(".") && !UpstreamConfig.isOurSlot(name))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** Of each name the last value counts. */
+    private static final class Draft {
+        private final PostgresSettings earlier;
+        private final Map<String, String> parameters = new TreeMap<>();
+        private final Map<String, String> places = new TreeMap<>();
+        private final Map<String, String> left = new TreeMap<>();
+
+        Draft(PostgresSettings earlier) {
+            this.earlier = earlier;
+        }
+
+        void take(ConfigTree.Line line) {
+            String name = line.content().name();
+            String raw = line.content().value();
+            if (line.content().isInclude()) {
+                return;
+            }
+            put(name, RawText.readable(raw), line.file() + ":" + line.number());
+            if (OF_THIS_HOST.contains(name)) {
+                leave(name, "it names a place of this host, and holds here only");
+            } else if (!RawText.isUtf8(raw) || !isForm(name, RawText.readable(raw))) {
+                leave(name, "it is no plain text in UTF-8, as the settings of all nodes are, and holds here only");
+            } else if (!OwnedSettings.includes(name) && LikelySecrets.isParameter(name, RawText.readable(raw))) {
+                leave(name, SECRET);
+            }
+        }
+
+        private static boolean isForm(String name, String value) {
+            try {
+                return !new PostgresSettings(Map.of(name, value), List.of(), List.of())
+                        .parameters()
+                        .isEmpty();
+            } catch (IllegalArgumentException notAllowed) {
+                return false;
+            }
+        }
+
+        void put(String name, String value, String place) {
+            left.remove(name);
+            parameters.put(name, value);
+            places.put(name, place);
+        }
+
+        private void leave(String name, String reason) {
+            left.put(name, name + " (" + places.get(name) + "): " + reason);
+            parameters.remove(name);
+            places.remove(name);
+        }
+
+        void makeRoomFor(int slots) {
+            int least = SettingsRules.OWN_SLOTS + slots;
+            String configured = Optional.ofNullable(parameters.get(SLOTS))
+                    .or(() -> SettingsRules.instead(SLOTS))
+                    .orElse("");
+            if (configured.matches("[0-9]{1,9}") && Integer.parseInt(configured) < least) {
+                put(SLOTS, String.valueOf(least), "room for " + slots + " slots, and for those of the nodes");
+            }
+        }
+
+        /** One after another, because a rule may be about several. What would only be too little is enough instead. */
+        void leaveRefused() {
+            Optional<SettingsRules.Refusal> refusal = refusal();
+            while (refusal.isPresent()) {
+                String name = refusal.get().parameter().orElseThrow();
+                boolean isFirst = !left.containsKey(name);
+                // The entry starts with the name already.
+                leave(name, refusal.get().text().replaceFirst("^" + Pattern.quote(name + " "), ""));
+                SettingsRules.instead(name).filter(unused -> isFirst).ifPresent(enough -> {
+                    parameters.put(name, enough);
+                    places.put(name, "instead of a value that no node may have");
+                });
+                refusal = refusal();
+            }
+        }
+
+        private Optional<SettingsRules.Refusal> refusal() {
+            return SettingsRules.check(with(List.of(), List.of()), MOST_STANDBYS).stream()
+                    .filter(refusal ->
+                            refusal.parameter().filter(parameters::containsKey).isPresent())
+                    .findFirst();
+        }
+
+        private PostgresSettings with(List<String> hba, List<String> ident) {
+            return new PostgresSettings(parameters, hba, ident).withSlots(earlier.slots());
+        }
+
+        /** @param own this node's own file for such lines: where there is one, lines that stay behind do no harm */
+        AdoptedSettings with(AdoptedLines lines, Path own) {
+            List<String> behind = new ArrayList<>(left.values());
+            behind.addAll(lines.left());
+            List<String> obstacles = new ArrayList<>(lines.obstacles());
+            PostgresSettings settings = with(List.of(), lines.ident());
+            try {
+                settings = with(lines.hba(), lines.ident());
+            } catch (IllegalArgumentException tooLong) {
+                obstacles.add(lines.file() + ": " + tooLong.getMessage());
+            }
+            if (obstacles.isEmpty()) {
+                return new AdoptedSettings(settings, places, behind, List.of());
+            }
+            String reasons = shortened(obstacles);
+            if (Files.exists(own)) {
+                behind.add(own + " holds on this node only, and every other one needs the same: " + reasons);
+                return new AdoptedSettings(
+                        with(List.of(HbaText.EACH_ITS_OWN), lines.ident()), places, behind, List.of());
+            }
+            return new AdoptedSettings(
+                    settings,
+                    places,
+                    behind,
+                    List.of(reasons + ". Correct that, or copy the lines for clients to " + own + " on each node"));
+        }
+
+        private static String shortened(List<String> reasons) {
+            int more = reasons.size() - MOST_REASONS;
+            return reasons.stream().limit(MOST_REASONS).collect(Collectors.joining("; "))
+                    + (more > 0 ? "; and " + more + " more" : "");
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package io.quorate.agent.adoption.importer;
+
+import io.quorate.agent.config.ConfigException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** What a person is told: remarks on what is otherwise here, and problems, with which there is no result. */
+final class Notes {
+    private final List<Remark> remarks = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+
+    private record Remark(Entry entry, String sentence) {}
+
+    void remark(Entry entry, String sentence) {
+        remarks.add(new Remark(entry, sentence));
+    }
+
+    void problem(Entry entry, String sentence) {
+        problems.add(entry.told(sentence));
+    }
+
+    /** @param reader throws IllegalArgumentException with a sentence that begins with "is" and says what is allowed */
+    <T> Optional<T> read(Entry entry, Function<String, T> reader) {
+        try {
+            return Optional.of(reader.apply(entry.text()));
+        } catch (IllegalArgumentException e) {
+            problem(entry, String.valueOf(e.getMessage()));
+            return Optional.empty();
+        }
+    }
+
+    void throwIfAnyProblem() throws ConfigException {
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
+        }
+    }
+
+    /** File by file, in the order of their lines. */
+    List<String> remarks() {
+        return remarks.stream()
+                .sorted(Comparator.comparing((Remark remark) -> remark.entry().source())
+                        .thenComparing(remark -> remark.entry().line()))
+                .map(remark -> remark.entry().told(remark.sentence()))
+                .distinct()
+                .toList();
+    }
+}

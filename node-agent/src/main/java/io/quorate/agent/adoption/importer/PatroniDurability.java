@@ -1,0 +1,65 @@
+package io.quorate.agent.adoption.importer;
+
+import java.util.Optional;
+
+/** What Patroni says of writes that must not be lost, for the file of our node. */
+final class PatroniDurability {
+    private static final String MODE = "synchronous_mode";
+    private static final int KILOBYTE = 1024;
+
+    private final Entries shared;
+    private final Notes notes;
+    private final NodeDraft node;
+    private final int standbys;
+
+    /**
+     * @param shared what is known of the store
+     * @param standbys how many other nodes with data there will be
+     */
+    PatroniDurability(Entries shared, Notes notes, NodeDraft node, int standbys) {
+        this.shared = shared;
+        this.notes = notes;
+        this.node = node;
+        this.standbys = standbys;
+    }
+
+    void read() {
+        Optional<Entry> any = shared.first().map(entry -> new Entry(entry.source(), 0, MODE, ""));
+        Optional<Entry> mode = shared.take(MODE);
+        boolean isSynchronous = mode.flatMap(entry -> notes.read(
+                        entry, text -> text.strip().equalsIgnoreCase("quorum") || PatroniValues.isTrue(text)))
+                .orElse(false);
+        Optional<Entry> strict = shared.take("synchronous_mode_strict");
+        boolean isStrict = strict.flatMap(entry -> notes.read(entry, PatroniValues::isTrue))
+                .orElse(false);
+        Optional<Entry> count = shared.take("synchronous_node_count");
+        if (isSynchronous) {
+            count.filter(entry -> !entry.text().strip().equals("1"))
+                    .ifPresent(entry ->
+                            node.set(entry, "acknowledgements", entry.text().strip()));
+            strict.filter(entry -> isStrict).ifPresent(entry -> strict(entry, count));
+        } else {
+            mode.or(() -> any)
+                    .ifPresent(entry -> notes.remark(
+                            entry,
+                            "is off, so a failover may lose writes. Here it loses none, because each commit waits for a standby. To have it as"
+                                    + " before, write 'durability: async' into the agent's file before the founding"));
+        }
+        shared.take("maximum_lag_on_failover")
+                .ifPresent(entry -> notes.read(entry, PatroniValues::bytes)
+                        .ifPresent(bytes -> node.set(entry, "max_lag_on_failover", bytes / KILOBYTE + "kB")));
+    }
+
+    private void strict(Entry entry, Optional<Entry> count) {
+        int asked =
+                count.flatMap(found -> notes.read(found, PatroniValues::number)).orElse(1);
+        if (asked <= standbys) {
+            node.set(entry, "durability", "strict");
+        } else {
+            notes.remark(
+                    entry,
+                    "is 'durability: strict' here, which needs " + asked
+                            + " standbys: name the other nodes, such as n2=db2, and it is set");
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.quorate.agent.adoption.importer;
+
+import io.quorate.agent.config.ConfigException;
+import io.quorate.consensus.model.NodeId;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Patroni's configuration of a node, and of its cluster, in our words. */
+final class PatroniImport {
+    private static final String STORED = "bootstrap.dcs";
+
+    /** Variables that Patroni reads in the place of its file, as far as they are about what we have. */
+    private static final Map<String, String> VARIABLES = Map.of(
+            "PATRONI_SCOPE", "scope",
+            "PATRONI_NAME", "name",
+            "PATRONI_POSTGRESQL_LISTEN", "postgresql.listen",
+            "PATRONI_POSTGRESQL_CONNECT_ADDRESS", "postgresql.connect_address",
+            "PATRONI_POSTGRESQL_DATA_DIR", "postgresql.data_dir",
+            "PATRONI_POSTGRESQL_BIN_DIR", "postgresql.bin_dir",
+            "PATRONI_RESTAPI_LISTEN", "restapi.listen",
+            "PATRONI_SUPERUSER_USERNAME", "postgresql.authentication.superuser.username");
+
+    private static final Set<String> OF_A_NODE = Set.of(
+            "scope", "name", "restapi", "postgresql.listen", "postgresql.connect_address", "postgresql.data_dir");
+    private static final Set<String> OF_ALL = Set.of("ttl", "loop_wait", "retry_timeout", "postgresql", "slots");
+
+    private final ForeignText text;
+    private final Migration.Known known;
+    private final Notes notes = new Notes();
+
+    PatroniImport(ForeignText text, Migration.Known known) {
+        this.text = text;
+        this.known = known;
+    }
+
+    Imported run() throws ConfigException {
+        Entries file = YamlEntries.read(text, notes);
+        // A file with only a bootstrap section is a node's file whose other settings come from the environment.
+        if (OF_A_NODE.stream().noneMatch(file::has) && !file.has("bootstrap")) {
+            return ofAll(file);
+        }
+        known.environment().forEach((variable, value) -> {
+            String name = VARIABLES.get(variable);
+            if (name != null) {
+                file.replace(name, new Entry("environment", 0, variable, value));
+            }
+        });
+        Entries shared = shared(file);
+        NodeDraft draft = new NodeDraft(notes);
+        PatroniNode node = new PatroniNode(file, text, notes, draft);
+        Optional<Entry> scope = file.take("scope");
+        known.cluster()
+                .ifPresentOrElse(
+                        draft::cluster,
+                        () -> scope.ifPresentOrElse(
+                                draft::cluster,
+                                () -> notes.problem(
+                                        text.whole("scope"),
+                                        "is missing: allowed is the cluster's name, or --cluster NAME")));
+        node.read();
+        new PatroniDurability(shared, notes, draft, known.standbys().size()).read();
+        Set<String> nodes = known.standbys().stream().map(NodeId::name).collect(Collectors.toCollection(TreeSet::new));
+        draft.node().ifPresent(own -> nodes.add(own.id().name()));
+        return finish(draft.node(), shared, file, nodes);
+    }
+
+    /** What the store has, as far as it is known: it is written from the file once, when the cluster begins. */
+    private Entries shared(Entries file) throws ConfigException {
+        Map<String, Entry> written = file.takeBelow(STORED);
+        Optional<Entry> section =
+                written.values().stream().findFirst().map(first -> new Entry(first.source(), first.line(), STORED, ""));
+        if (known.shown().isPresent()) {
+            section.ifPresent(entry -> notes.remark(entry, "is passed over: --show-config has what is in force"));
+            return YamlEntries.read(known.shown().get(), notes);
+        }
+        notes.remark(
+                section.orElse(text.whole(STORED)),
+                "Patroni reads this once, when a cluster begins. What holds since then is in its store: give the output of"
+                        + " 'patronictl show-config' by --show-config");
+        return new Entries(written);
+    }
+
+    /** Without a node: what 'patronictl show-config' prints. */
+    private Imported ofAll(Entries shared) throws ConfigException {
+        if (OF_ALL.stream().noneMatch(shared::has)) {
+            throw new ConfigException(List.of(text.source() + ": " + Migration.NEITHER));
+        }
+        return finish(
+                Optional.empty(),
+                shared,
+                new Entries(Map.of()),
+                known.standbys().stream().map(NodeId::name).collect(Collectors.toSet()));
+    }
+
+    private Imported finish(Optional<Imported.Node> node, Entries shared, Entries file, Set<String> nodes)
+            throws ConfigException {
+        SharedDraft settings = new SharedDraft(known.standbys().size(), notes);
+        new PatroniCluster(shared, file, notes, settings).readSettings(nodes);
+        for (Entries rest : List.of(shared, file)) {
+            PatroniReplacements.ALL.tell(rest.rest(), notes);
+        }
+        notes.throwIfAnyProblem();
+        return new Imported(node, settings.settings(), notes.remarks());
+    }
+}

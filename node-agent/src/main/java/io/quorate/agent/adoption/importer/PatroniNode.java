@@ -1,0 +1,131 @@
+package io.quorate.agent.adoption.importer;
+
+import io.quorate.agent.config.Address;
+import io.quorate.consensus.model.Member;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+
+/** What Patroni's file says of its own node. */
+final class PatroniNode {
+    private static final int POSTGRES_PORT = 5432;
+    private static final int HTTP_PORT = 8008;
+    private static final Set<String> EVERYWHERE = Set.of("", "*", "0.0.0.0", "::");
+
+    private final Entries file;
+    private final ForeignText text;
+    private final Notes notes;
+    private final NodeDraft node;
+
+    PatroniNode(Entries file, ForeignText text, Notes notes, NodeDraft node) {
+        this.file = file;
+        this.text = text;
+        this.notes = notes;
+        this.node = node;
+    }
+
+    void read() {
+        required("name", "the node's name").ifPresent(node::node);
+        addresses();
+        data();
+        file.take("postgresql.bin_dir")
+                .filter(entry -> !entry.text().isBlank())
+                .ifPresent(entry -> node.set(entry, "postgres.binaries", entry.text()));
+        file.take("postgresql.authentication.superuser.username")
+                .filter(entry -> !entry.text().equals("postgres"))
+                .ifPresent(entry -> node.set(entry, "postgres.superuser", entry.text()));
+        file.take("restapi.listen")
+                .ifPresent(entry -> notes.read(entry, listen -> Hosts.parse(listen, HTTP_PORT))
+                        .flatMap(hosts -> listen(entry, hosts, Optional.empty()))
+                        .ifPresent(address -> node.set(entry, "listen.http", address.toString())));
+        // Where the others reach the agent stands in peers.
+        Optional<Entry> unused = file.take("restapi.connect_address");
+        tags();
+    }
+
+    Optional<Entry> required(String name, String what) {
+        Optional<Entry> entry = file.take(name).filter(found -> !found.text().isBlank());
+        if (entry.isEmpty()) {
+            notes.problem(text.whole(name), "is missing: allowed is " + what);
+        }
+        return entry;
+    }
+
+    private void addresses() {
+        Optional<Entry> listen = file.take("postgresql.listen");
+        Optional<Entry> connect = file.take("postgresql.connect_address").or(() -> listen);
+        if (connect.isEmpty()) {
+            notes.problem(
+                    text.whole("postgresql.connect_address"),
+                    "is missing: allowed is where the other nodes reach this PostgreSQL, such as 10.0.0.1:5432");
+            return;
+        }
+        connect.flatMap(entry -> notes.read(entry, value -> {
+                    Hosts hosts = Hosts.parse(value, POSTGRES_PORT);
+                    return hosts.address(hosts.names().get(0));
+                }))
+                .ifPresent(address -> node.postgres(connect.get(), address));
+        listen.ifPresent(entry -> notes.read(entry, value -> Hosts.parse(value, POSTGRES_PORT))
+                .flatMap(hosts -> listen(entry, hosts, node.postgres()))
+                .filter(address -> !node.postgres().equals(Optional.of(address)))
+                .ifPresent(address -> node.set(entry, "postgres.listen", address.toString())));
+    }
+
+    /**
+     * Ours is one address, or all.
+     *
+     * @param known by which the others know the node
+     */
+    private Optional<Address> listen(Entry entry, Hosts hosts, Optional<Address> known) {
+        Optional<String> everywhere =
+                hosts.names().stream().filter(EVERYWHERE::contains).findFirst();
+        boolean isIpv6 = everywhere.filter("::"::equals).isPresent()
+                || known.filter(address -> address.host().contains(":")).isPresent();
+        String host = everywhere
+                .map(all -> isIpv6 ? "::" : "0.0.0.0")
+                .or(() -> known.map(Address::host).filter(hosts.names()::contains))
+                .orElse(hosts.names().get(0));
+        if (everywhere.isEmpty() && hosts.names().size() > 1) {
+            notes.remark(entry, "only " + host + " is listened on here: it can be one address, or all (0.0.0.0)");
+        }
+        return notes.read(entry, value -> hosts.address(host));
+    }
+
+    private void data() {
+        required("postgresql.data_dir", "PostgreSQL's data directory").ifPresent(entry -> {
+            Path directory = Path.of(entry.text().strip());
+            if (directory.isAbsolute()) {
+                node.set(entry, "postgres.data", directory.toString());
+            } else {
+                Path absolute = Path.of(text.source()).toAbsolutePath().resolveSibling(directory);
+                node.set(entry, "postgres.data", absolute.toString());
+                notes.remark(
+                        entry,
+                        "is taken from the directory of this file. Patroni takes it from where it was started: look"
+                                + " whether " + absolute.normalize() + " is right");
+            }
+            node.set(entry, "postgres.adopt", "true");
+        });
+    }
+
+    private void tags() {
+        file.dropBelow("tags", entry -> entry.text().equalsIgnoreCase("false"));
+        Optional<Entry> priority = file.take("tags.failover_priority");
+        Optional<Boolean> never = file.take("tags.nofailover").flatMap(this::isTrue);
+        priority.flatMap(entry -> notes.read(entry, PatroniValues::number))
+                .ifPresent(number -> node.priority(number <= 0 ? 0 : number + Member.DEFAULT_PRIORITY - 1));
+        never.ifPresent(is -> node.priority(is ? 0 : Member.DEFAULT_PRIORITY));
+        boolean isUnsync = file.take("tags.nosync").flatMap(this::isTrue).orElse(false);
+        boolean isLast = file.take("tags.sync_priority")
+                .flatMap(entry -> notes.read(entry, PatroniValues::number))
+                .filter(number -> number <= 0)
+                .isPresent();
+        if (isUnsync || isLast) {
+            node.neverAcknowledges();
+        }
+    }
+
+    private Optional<Boolean> isTrue(Entry entry) {
+        return notes.read(entry, PatroniValues::isTrue);
+    }
+}

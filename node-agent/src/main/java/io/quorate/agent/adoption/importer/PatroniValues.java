@@ -1,0 +1,36 @@
+package io.quorate.agent.adoption.importer;
+
+import java.util.Locale;
+import java.util.Set;
+
+/** Values as Patroni reads them. Each method throws IllegalArgumentException with a sentence that begins with "is". */
+final class PatroniValues {
+    private static final Set<String> TRUE = Set.of("true", "yes", "on", "1");
+    private static final Set<String> FALSE = Set.of("false", "no", "off", "0");
+
+    private PatroniValues() {}
+
+    static boolean isTrue(String text) {
+        String lower = text.strip().toLowerCase(Locale.ROOT);
+        if (!TRUE.contains(lower) && !FALSE.contains(lower)) {
+            throw new IllegalArgumentException("is '" + text + "': allowed is true or false");
+        }
+        return TRUE.contains(lower);
+    }
+
+    static int number(String text) {
+        String plain = text.strip();
+        if (!plain.matches("-?[0-9]{1,9}")) {
+            throw new IllegalArgumentException("is '" + text + "': allowed is a whole number");
+        }
+        return Integer.parseInt(plain);
+    }
+
+    static long bytes(String text) {
+        String plain = text.strip();
+        if (!plain.matches("[0-9]{1,18}")) {
+            throw new IllegalArgumentException("is '" + text + "': allowed is a number of bytes");
+        }
+        return Long.parseLong(plain);
+    }
+}

@@ -1,0 +1,74 @@
+package io.quorate.agent.adoption.importer;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What takes the place of settings that have no counterpart. */
+final class Replacements {
+    private static final String ANY = "*";
+    private static final int MOST_NAMES = 10;
+
+    private final Map<String, String> sentences = new LinkedHashMap<>();
+
+    /**
+     * @param table lines {@code name, name = sentence}. A name stands for its section, too, and with a {@code *} for all that begin so; the first that
+     *     fits counts
+     */
+    Replacements(String table) {
+        table.lines().forEach(line -> {
+            int equals = line.indexOf(" = ");
+            for (String name : line.substring(0, equals).split(", ", -1)) {
+                sentences.put(name, line.substring(equals + 3));
+            }
+        });
+    }
+
+    /** Has the table all of these? */
+    boolean cover(Map<String, Entry> rest) {
+        return rest.keySet().stream().allMatch(name -> key(name).isPresent());
+    }
+
+    /**
+     * One remark for those that the same takes the place of.
+     *
+     * @param rest what nobody has taken, by names as in the table
+     */
+    void tell(Map<String, Entry> rest, Notes notes) {
+        Map<String, Entry> first = new LinkedHashMap<>();
+        Map<String, Set<String>> names = new HashMap<>();
+        rest.forEach((name, entry) -> {
+            Optional<String> key = key(name);
+            String sentence = key.map(sentences::get).orElse("not known here: nothing takes its place");
+            first.putIfAbsent(sentence, entry);
+            names.computeIfAbsent(sentence, each -> new LinkedHashSet<>()).add(whole(entry, name, key.orElse(name)));
+        });
+        first.forEach((sentence, entry) -> notes.remark(
+                new Entry(entry.source(), entry.line(), joined(names.getOrDefault(sentence, Set.of())), ""), sentence));
+    }
+
+    private static String joined(Set<String> names) {
+        String first = names.stream().limit(MOST_NAMES).collect(Collectors.joining(", "));
+        return names.size() <= MOST_NAMES ? first : first + " and " + (names.size() - MOST_NAMES) + " more";
+    }
+
+    private Optional<String> key(String name) {
+        return sentences.keySet().stream().filter(key -> covers(key, name)).findFirst();
+    }
+
+    private static boolean covers(String key, String name) {
+        return key.endsWith(ANY)
+                ? name.startsWith(key.substring(0, key.length() - 1))
+                : name.equals(key) || name.startsWith(key + ".") || name.startsWith(key + "[");
+    }
+
+    /** The section in the place of its settings. */
+    private static String whole(Entry entry, String name, String key) {
+        String before = entry.name().substring(0, entry.name().length() - name.length());
+        return before + (key.endsWith(ANY) ? name : key);
+    }
+}

@@ -1,0 +1,105 @@
+package io.quorate.agent.adoption.importer;
+
+import io.quorate.agent.config.ConfigException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the lines of {@code repmgr.conf}: {@code name = value}, the value in single quotes or bare. Old releases of repmgr took bare values with blanks,
+ * and people still have them.
+ */
+final class RepmgrText {
+    private static final Pattern LINE = Pattern.compile("([A-Za-z_][A-Za-z0-9_.]*)\\s*=?\\s*(.*)");
+    private static final char QUOTE = '\'';
+    private static final char BACKSLASH = '\\';
+    private static final char COMMENT = '#';
+    /** What stands for the letters of the other after a backslash. */
+    private static final String ESCAPED = "bfnrt";
+
+    private static final String MEANT = "\b\f\n\r\t";
+    private static final int OCTAL = 8;
+    private static final int MOST_DIGITS = 3;
+    private static final int MOST_PROBLEMS = 20;
+
+    private RepmgrText() {}
+
+    /** Of a name that stands twice the last one counts. */
+    static Entries read(ForeignText file) throws ConfigException {
+        Map<String, Entry> entries = new LinkedHashMap<>();
+        List<String> problems = new ArrayList<>();
+        int number = 0;
+        for (String each : file.text().split("\n", -1)) {
+            number++;
+            String line = each.strip();
+            if (line.isEmpty() || line.charAt(0) == COMMENT) {
+                continue;
+            }
+            Matcher matcher = LINE.matcher(line);
+            if (!matcher.matches()) {
+                problems.add(file.source() + ":" + number + ": is no setting: allowed is NAME = 'VALUE'");
+                continue;
+            }
+            String name = matcher.group(1);
+            Optional<String> value = value(matcher.group(2));
+            Entry entry = new Entry(file.source(), number, name, value.orElse(""));
+            if (value.isPresent()) {
+                entries.put(name, entry);
+            } else {
+                // The text is not repeated: conninfo may have a password.
+                problems.add(entry.told(
+                        "its quotes do not fit: allowed is 'VALUE' on one line, with '' for a quote within it"));
+            }
+        }
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems.subList(0, Math.min(problems.size(), MOST_PROBLEMS)));
+        }
+        return new Entries(entries);
+    }
+
+    /** Empty when a quoted one does not end, or is not all that there is. */
+    private static Optional<String> value(String text) {
+        if (text.isEmpty() || text.charAt(0) != QUOTE) {
+            int comment = text.indexOf(COMMENT);
+            return Optional.of((comment < 0 ? text : text.substring(0, comment)).strip());
+        }
+        StringBuilder value = new StringBuilder();
+        int i = 1;
+        while (i < text.length()) {
+            char letter = text.charAt(i);
+            boolean isDoubled = letter == QUOTE && text.startsWith("''", i);
+            if (letter == QUOTE && !isDoubled) {
+                String rest = text.substring(i + 1).strip();
+                return rest.isEmpty() || rest.charAt(0) == COMMENT ? Optional.of(value.toString()) : Optional.empty();
+            }
+            if (letter == BACKSLASH) {
+                i = escape(text, i + 1, value);
+            } else {
+                value.append(letter);
+                i += isDoubled ? 2 : 1;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns where the text goes on. */
+    private static int escape(String text, int start, StringBuilder value) {
+        int end = start;
+        while (end < text.length() && end < start + MOST_DIGITS && Character.digit(text.charAt(end), OCTAL) >= 0) {
+            end++;
+        }
+        if (end > start) {
+            value.append((char) Integer.parseInt(text.substring(start, end), OCTAL));
+            return end;
+        }
+        if (start < text.length()) {
+            int known = ESCAPED.indexOf(text.charAt(start));
+            value.append(known < 0 ? text.charAt(start) : MEANT.charAt(known));
+        }
+        return start + 1;
+    }
+}

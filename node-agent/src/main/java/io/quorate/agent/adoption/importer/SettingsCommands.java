@@ -1,0 +1,53 @@
+package io.quorate.agent.adoption.importer;
+
+import io.quorate.consensus.model.PermanentSlot;
+import io.quorate.consensus.model.PostgresSettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/** What one types into a shell to give a running cluster PostgreSQL's settings. */
+public final class SettingsCommands {
+    private static final String SET = "clusterctl settings set";
+    private static final String RESTART = "clusterctl restart --pending";
+    private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
+
+    private SettingsCommands() {}
+
+    /** Lines in their order; none for no settings. */
+    public static List<String> of(PostgresSettings settings) {
+        List<String> arguments = new ArrayList<>();
+        settings.parameters().forEach((name, value) -> arguments.add(word(name + "=" + value)));
+        settings.hbaLines().forEach(line -> arguments.add("--add-hba " + word(line)));
+        settings.identLines().forEach(line -> arguments.add("--add-ident " + word(line)));
+        arguments.addAll(slots(settings, slot -> !slot.isLogical()));
+        List<String> lines = new ArrayList<>(command(arguments));
+        if (settings.hasLogicalSlots()) {
+            // They need wal_level=logical in force, and count on the standbys from their next restart on.
+            lines.add(RESTART);
+            lines.addAll(command(slots(settings, PermanentSlot::isLogical)));
+            lines.add(RESTART);
+        }
+        return lines;
+    }
+
+    private static List<String> slots(PostgresSettings settings, Predicate<PermanentSlot> isWanted) {
+        return settings.slots().stream()
+                .filter(isWanted)
+                .map(slot -> "--add-slot "
+                        + word(slot.name() + (slot.isLogical() ? ":" + slot.database() + ":" + slot.plugin() : "")))
+                .toList();
+    }
+
+    private static List<String> command(List<String> arguments) {
+        return arguments.isEmpty()
+                ? List.of()
+                : (SET + " \\\n  " + String.join(" \\\n  ", arguments)).lines().toList();
+    }
+
+    /** One word for a shell, whatever stands in it. */
+    public static String word(String text) {
+        return PLAIN.matcher(text).matches() ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+}

@@ -1,0 +1,115 @@
+package io.quorate.agent.backup;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.agent.backup.model.KnownBackups;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.rpc.Answers;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.OperatorCommands;
+import io.quorate.agent.rpc.Refusals;
+import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.agent.rpc.UpgradeStream;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.Backup;
+import io.quorate.proto.v1.GetBackupsReply;
+import io.quorate.proto.v1.RunBackupRequest;
+import io.quorate.proto.v1.UpgradeProgress;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The cluster's backups, on request. Never blocks. */
+public final class BackupCalls {
+    private static final Set<String> TYPES = Set.of("full", "diff", "incr");
+
+    private final NodeId self;
+    private final ClusterViews views;
+    private final OperatorCommands commands;
+    private final Optional<BackupSchedule> schedule;
+
+    public BackupCalls(NodeId self, ClusterViews views, OperatorCommands commands, Optional<BackupSchedule> schedule) {
+        this.self = self;
+        this.views = views;
+        this.commands = commands;
+        this.schedule = schedule;
+    }
+
+    public CompletableFuture<GetBackupsReply> list() {
+        return withSchedule(BackupSchedule::list).thenApply(result -> {
+            if (result instanceof ActionResult.Failed<KnownBackups> failed) {
+                throw Refusals.refused(self + ": " + failed.reason());
+            }
+            return toProto(((ActionResult.Done<KnownBackups>) result).value());
+        });
+    }
+
+    private GetBackupsReply toProto(KnownBackups known) {
+        Optional<Long> present = views.now().state().systemIdentifier();
+        GetBackupsReply.Builder reply = GetBackupsReply.newBuilder();
+        known.proved()
+                .ifPresent(proof -> reply.setProvedLabel(proof.label())
+                        .setProvedAtMs(proof.at().toEpochMilli()));
+        known.externalHost().ifPresent(reply::setExternalHost);
+        for (StoredBackup backup : known.all()) {
+            reply.addBackups(Backup.newBuilder()
+                    .setLabel(backup.label())
+                    .setType(backup.type())
+                    .setStartedAtMs(backup.start().toEpochMilli())
+                    .setEndedAtMs(backup.end().toEpochMilli())
+                    .setDatabaseBytes(backup.databaseBytes())
+                    .setStoredBytes(backup.storedBytes())
+                    .setDamaged(backup.isDamaged())
+                    .setDamage(known.damage().getOrDefault(backup.label(), ""))
+                    .setFormer(backup.isFormer() || !present.equals(Optional.of(backup.system()))));
+        }
+        return reply.build();
+    }
+
+    public void run(RunBackupRequest request, StreamObserver<UpgradeProgress> reply) {
+        UpgradeStream caller = new UpgradeStream((ServerCallStreamObserver<UpgradeProgress>) reply);
+        try {
+            String name = RequestChecks.requestedBy(request.getRequestedBy());
+            String type = request.getType().isEmpty() ? "incr" : request.getType();
+            if (!TYPES.contains(type)) {
+                throw Refusals.invalid("type is '" + type + "': expected full, diff or incr");
+            }
+            if (!request.getProve() && !views.now().primary().equals(Optional.of(self))) {
+                throw Refusals.refused(self + " is not the primary: only the primary's data are backed up");
+            }
+            CompletableFuture<Void> unused = start(request, type, name, caller::tell)
+                    .thenAccept(result -> {
+                        if (result instanceof ActionResult.Done<String> done) {
+                            caller.tell(done.value());
+                        }
+                        caller.end(self, result);
+                    });
+        } catch (RuntimeException e) {
+            Answers.fail(caller.observer(), "RunBackup", e);
+        }
+    }
+
+    private CompletableFuture<ActionResult<String>> start(
+            RunBackupRequest request, String type, String requester, Consumer<String> phases) {
+        if (request.getProve()) {
+            commands.noteOrder("proves the newest backup", requester);
+            return withSchedule(backups -> backups.prove(phases));
+        }
+        if (request.getCreateStanza()) {
+            commands.noteOrder("creates the backup stanza if it is missing", requester);
+            return withSchedule(backups -> backups.createStanza(phases));
+        }
+        commands.noteOrder("makes a backup", requester);
+        return withSchedule(
+                backups -> backups.backUp(request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), phases));
+    }
+
+    private <T> CompletableFuture<ActionResult<T>> withSchedule(
+            Function<BackupSchedule, CompletableFuture<ActionResult<T>>> request) {
+        return schedule.map(request)
+                .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(Refusals.NO_SERVER)));
+    }
+}

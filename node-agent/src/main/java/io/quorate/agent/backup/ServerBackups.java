@@ -1,0 +1,476 @@
+package io.quorate.agent.backup;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.quorate.agent.backup.engine.BackupInfo;
+import io.quorate.agent.backup.engine.BackupProof;
+import io.quorate.agent.backup.engine.BackupTrial;
+import io.quorate.agent.backup.engine.Dumps;
+import io.quorate.agent.backup.engine.PgBackRest;
+import io.quorate.agent.backup.engine.RepositoryInspection;
+import io.quorate.agent.backup.engine.StanzaRecord;
+import io.quorate.agent.backup.engine.VerificationFailures;
+import io.quorate.agent.backup.engine.VerificationPreconditions;
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.DumpPlan;
+import io.quorate.agent.backup.model.FailedVerification;
+import io.quorate.agent.backup.model.KnownBackups;
+import io.quorate.agent.backup.model.KnownBackups.Proof;
+import io.quorate.agent.backup.model.RepositoryContents;
+import io.quorate.agent.backup.model.RepositoryHealth;
+import io.quorate.agent.backup.model.StanzaMissing;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.observation.BackupReport;
+import io.quorate.agent.os.StateFile;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.common.Remark;
+import io.quorate.consensus.model.PostgresSettings;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Backups and dumps of this node's server, and trials to restore them. Every method blocks; failures are for people. */
+public final class ServerBackups {
+    private static final String TOPIC = "backups";
+    private static final Duration CONNECT = Duration.ofSeconds(5);
+    private static final Pattern PROOF = Pattern.compile("(\\S+) (-?[0-9]{1,19}) ([0-9]{1,12})\\s*");
+
+    private final ServerContext on;
+    private final VerificationFailures ownFailure;
+    private final VerificationFailures otherFailure;
+    /** Serializes the inspections, so that the last result is the newest one and only one thread changes the stanza. */
+    private final Object inspecting = new Object();
+
+    private volatile Optional<BackupInfo> lastInspected = Optional.empty();
+
+    public ServerBackups(ServerContext on) {
+        this.on = on;
+        this.ownFailure = new VerificationFailures(on, "backup_verification_failure.txt");
+        this.otherFailure = new VerificationFailures(on, "backup_verification_failure_of_peer.txt");
+    }
+
+    /** Is told how a look at the repository goes. */
+    public interface Watcher {
+        /** How far a backup is, for people. */
+        void phase(String words);
+
+        /** Receives the result of the inspections before and after a backup. */
+        default void inspected(RepositoryHealth health) {}
+    }
+
+    @FunctionalInterface
+    private interface Work<T> {
+        T run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;
+    }
+
+    /** @param limit how long the programs that the work runs may be idle */
+    private static <T> T attempt(Duration limit, Work<T> work) throws IOException, InterruptedException {
+        try {
+            return work.run(Deadline.afterIdleProgram(limit));
+        } catch (OperationFailed | SQLException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** What speaks against these settings here. Only what changes is tried: a repository that is away holds no other change up. */
+    public List<String> obstacles(PostgresSettings wanted, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Map<String, String> before = on.shared().recorded().settings().parameters();
+        List<String> found = new ArrayList<>();
+        Optional<BackupPlan> plan = BackupPlan.of(wanted.parameters());
+        if (plan.isPresent() && !plan.get().isKeptAsIn(before)) {
+            BackupTrial trial = new BackupTrial(on, plan.get());
+            trial.obstacle(deadline).ifPresent(found::add);
+            if (found.isEmpty()) {
+                trial.permitNewStanza(before, wanted.parameters(), deadline);
+            }
+        }
+        Optional<String> dumps = DumpPlan.of(wanted.parameters()).map(DumpPlan::directory);
+        if (dumps.isPresent() && !dumps.get().equals(before.get(DumpPlan.DIRECTORY))) {
+            BackupTrial.unwritable(on, dumps.get(), deadline).ifPresent(found::add);
+            new Dumps(on, DumpPlan.of(wanted.parameters()).orElseThrow()).forgetDirectory();
+        }
+        return found;
+    }
+
+    /** @throws StanzaMissing if the stanza does not exist and is not about to be created */
+    public KnownBackups list(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
+        return attempt(limit, deadline -> {
+            PgBackRest tool = new PgBackRest(on, plan);
+            boolean isNew = new StanzaRecord(on, plan).mayCreate(Instant.now());
+            BackupInfo info = withInspectedDamage(isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline));
+            Map<String, String> damage = new HashMap<>();
+            info.labels().forEach(label -> info.damage(label).ifPresent(kind -> damage.put(label, kind.description())));
+            Optional<Proof> verified = lastProof()
+                    .filter(proof -> info.hasStanza() && info.contents().hasSound(proof.label()));
+            return new KnownBackups(info.backups(), verified, damage, tool.externalHost(deadline));
+        });
+    }
+
+    /** Adds the damage that only a listing of all files reveals. Such a listing would take too long for an interactive command. */
+    private BackupInfo withInspectedDamage(BackupInfo info) {
+        BackupInfo all = info;
+        for (BackupInfo.Damage damage : List.of(BackupInfo.Damage.MISSING_FILES, BackupInfo.Damage.MISSING_WAL)) {
+            all = all.with(
+                    damage, lastInspected.map(last -> last.labelsWith(damage)).orElse(List.of()));
+        }
+        return all;
+    }
+
+    /** Creates the stanza on an operator's explicit request, and gives up the backups of a lost repository. Returns what was done. */
+    public String createStanza(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
+        synchronized (inspecting) {
+            return attempt(limit, deadline -> {
+                PgBackRest tool = new PgBackRest(on, plan);
+                if (tool.info(deadline).hasStanza()) {
+                    return "found that stanza " + plan.stanza() + " already exists";
+                }
+                Optional<String> obstacle = new BackupTrial(on, plan).obstacle(deadline);
+                if (obstacle.isPresent()) {
+                    throw new NotBegun(obstacle.get());
+                }
+                tool.createStanza(deadline);
+                new StanzaRecord(on, plan).abandonBackups();
+                noteStanza(plan, Optional.empty());
+                return "created stanza " + plan.stanza();
+            });
+        }
+    }
+
+    /** Records that this node or another one has seen the stanza with this newest backup. Does not access the repository. */
+    public void noteStanza(BackupPlan plan, Optional<String> newestBackup) throws IOException {
+        new StanzaRecord(on, plan).noteExisting(newestBackup, Instant.now());
+    }
+
+    /** Stops reporting a backup that has disappeared. Does not access the repository. */
+    public void forgetLostBackup(BackupPlan plan) throws IOException {
+        new StanzaRecord(on, plan).forgetLostBackup();
+    }
+
+    /**
+     * Returns what a standby sees in the repository; empty while the primary has yet to create a new stanza.
+     *
+     * @throws StanzaMissing if the stanza should exist
+     */
+    public Optional<RepositoryContents> contents(BackupPlan plan, Duration limit)
+            throws IOException, InterruptedException {
+        lastInspected = Optional.empty();
+        return attempt(limit, deadline -> {
+            boolean isNew = new StanzaRecord(on, plan).mayCreate(Instant.now());
+            PgBackRest tool = new PgBackRest(on, plan);
+            BackupInfo info = isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline);
+            if (!info.hasStanza()) {
+                return Optional.empty();
+            }
+            noteStanza(plan, info.contents().newestSoundLabel(Instant.now()));
+            return Optional.of(info.contents());
+        });
+    }
+
+    /**
+     * Prepares the stanza for the primary's WAL and inspects the repository. Creates the stanza only if {@code backup setup} has just
+     * introduced it.
+     *
+     * @param earlier identifiers of the database systems that the cluster had before, unsigned
+     * @throws StanzaMissing if the stanza should exist
+     */
+    public void inspect(BackupPlan plan, Set<Long> earlier, Consumer<RepositoryHealth> result, Duration limit)
+            throws IOException, InterruptedException {
+        RepositoryInspection.Result unused = attempt(limit, deadline -> inspect(plan, earlier, result, deadline));
+    }
+
+    private RepositoryInspection.Result inspect(
+            BackupPlan plan, Set<Long> earlier, Consumer<RepositoryHealth> result, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        synchronized (inspecting) {
+            PgBackRest tool = new PgBackRest(on, plan);
+            if (new StanzaRecord(on, plan).mayCreate(Instant.now())) {
+                if (!tool.info(deadline).hasStanza()) {
+                    tool.createStanza(deadline);
+                }
+                noteStanza(plan, Optional.empty());
+            }
+            tool.makeReady(earlier, deadline);
+            RepositoryInspection.Result found = new RepositoryInspection(on, plan, tool)
+                    .run(newest -> leadsToPresent(tool, newest, deadline), isArchiveModeOff(deadline), deadline);
+            lastInspected = Optional.of(found.info());
+            result.accept(found.health());
+            return found;
+        }
+    }
+
+    private boolean isArchiveModeOff(Deadline deadline) {
+        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+            return session.text("SHOW archive_mode").equals("off");
+        } catch (SQLException unreachable) {
+            // The health check reports a server that accepts no session, and the next inspection asks again.
+            return false;
+        }
+    }
+
+    /**
+     * On the primary: inspects the repository, makes a backup and expires old ones.
+     *
+     * @param earlier identifiers of the database systems that the cluster had before, unsigned
+     * @param type full, diff or incr; empty for the one that is due, if any
+     * @return what was made, for people; empty when nothing was due
+     * @throws IOException also if the backup was made and is damaged
+     */
+    public Optional<String> keep(
+            BackupPlan plan, Set<Long> earlier, Optional<String> type, Watcher watcher, Duration limit)
+            throws IOException, InterruptedException {
+        return attempt(limit, deadline -> {
+            RepositoryInspection.Result before = inspect(plan, earlier, watcher::inspected, deadline);
+            Optional<String> host = before.health().externalHost();
+            if (host.isPresent() && type.isPresent()) {
+                throw new NotBegun("cannot start a backup on repository host " + host.get()
+                        + ", because pgBackRest's TLS server accepts no commands. Run 'pgbackrest --stanza="
+                        + plan.stanza() + " --type=" + type.get() + " backup' on that host");
+            }
+            Optional<String> due =
+                    type.or(() -> before.health().dueBackup(plan, Instant.now(), ZoneId.systemDefault()));
+            if (due.isEmpty()) {
+                return Optional.empty();
+            }
+            requireBackupPossible(deadline);
+            PgBackRest tool = new PgBackRest(on, plan);
+            boolean isOfStandby = tool.backUp(
+                    before.info().needsFullBackup() ? StoredBackup.FULL : due.get(), watcher::phase, deadline);
+            RepositoryInspection.Result after = inspect(plan, earlier, watcher::inspected, deadline);
+            StoredBackup made = after.info()
+                    .newest()
+                    .filter(newest -> !before.info().labels().contains(newest.label()))
+                    .orElseThrow(() -> new OperationFailed("the backup that was made is not in the repository"));
+            if (made.isDamaged()) {
+                throw new OperationFailed(
+                        "the new backup is damaged: " + after.health().damage().orElse(made.label())
+                                + ". It does not count for retention, and older backups were kept");
+            }
+            String done = "made the backup " + made.label() + (isOfStandby ? " from a standby" : "");
+            if (isExpirySuspended(made.system())) {
+                return Optional.of(done + "; no backup expires until a verification succeeds");
+            }
+            tool.expire(after.info(), deadline);
+            if (!tool.info(deadline).labels().equals(after.info().labels())) {
+                RepositoryInspection.Result unused = inspect(plan, earlier, watcher::inspected, deadline);
+            }
+            return Optional.of(done);
+        });
+    }
+
+    private boolean isExpirySuspended(long system) throws IOException {
+        return Stream.concat(ownFailure.read().stream(), otherFailure.read().stream())
+                .anyMatch(failure -> failure.system() == system && failure.suspendsExpiry());
+    }
+
+    /** Not so if it is of WAL that was given up, lies before a gap in the archive, or lacks a tablespace: making one is not replayed beside living data. */
+    private boolean leadsToPresent(PgBackRest tool, StoredBackup newest, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        TimelineHistory own = on.history().newest().orElseGet(TimelineHistory::first);
+        boolean isGivenUp = !RepositoryInspection.isOnHistory(newest, own);
+        long gap = Math.min(gap(), own.timeline().number());
+        boolean isBeforeGap =
+                newest.walEnd().filter(end -> end.timeline().number() < gap).isPresent();
+        List<String> tablespaces = tablespaces();
+        return !isGivenUp
+                && !isBeforeGap
+                && (tablespaces.isEmpty()
+                        || tool.tablespaces(newest, deadline).keySet().containsAll(tablespaces));
+    }
+
+    /** The timeline that follows the last one; 0 for none. */
+    private long gap() throws IOException {
+        return StateFile.ignoreIfDamaged(on.files().archiveGap(), ISO_8859_1, ServerBackups::parseGap)
+                .orElse(0L);
+    }
+
+    private static Optional<Long> parseGap(String text) {
+        return Optional.of(text.strip())
+                .filter(number -> number.matches("[0-9]{1,10}"))
+                .map(Long::parseLong);
+    }
+
+    /** OIDs of those that lie outside of the data directory. */
+    private List<String> tablespaces() throws IOException {
+        try (Stream<Path> links = Files.list(on.files().data().resolve("pg_tblspc"))) {
+            return links.filter(Files::isSymbolicLink)
+                    .map(link -> String.valueOf(link.getFileName()))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private void requireBackupPossible(Deadline deadline) throws SQLException, NotBegun {
+        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+            if (session.text("SHOW archive_mode").equals("off")) {
+                throw new NotBegun("archive_mode is on only after a restart");
+            }
+            // pgBackRest does not escape the name in its manifest. It reports success and cannot read the manifest.
+            String oid = session.text(
+                    "SELECT COALESCE(min(oid::text), '') FROM pg_database WHERE strpos(datname, chr(10)) > 0");
+            if (!oid.isEmpty()) {
+                throw new NotBegun("the name of the database with OID " + oid
+                        + " contains a line break, and pgBackRest could not restore the backup: rename the database");
+            }
+        }
+    }
+
+    /** Changes when a backup may have become due, or possible, whatever the time is. Waits for no server. */
+    public String circumstances() throws IOException {
+        return on.processes().postmaster() + " " + gap() + " " + tablespaces();
+    }
+
+    /** The file that the archiver is at; empty when none waits. Waits for no server. */
+    public Optional<String> firstUnarchived() throws IOException {
+        return new WalSegments(on.files().wal()).unarchived().stream().findFirst();
+    }
+
+    /** Restores the newest backup for a trial. Returns what was proved, for people. */
+    public String prove(BackupPlan plan, Consumer<String> phases, Duration limit)
+            throws IOException, InterruptedException {
+        return attempt(limit, deadline -> {
+            BackupProof.Result proved;
+            try {
+                new VerificationPreconditions(on, plan).require(phases, limit, deadline);
+                proved = new BackupProof(on).run(plan, phases, deadline);
+            } catch (IOException | OperationFailed e) {
+                recordFailure(e);
+                throw e;
+            }
+            StoredBackup backup = proved.backup();
+            on.writer()
+                    .write(
+                            proofFile(),
+                            backup.label() + " " + backup.system() + " "
+                                    + Instant.now().getEpochSecond() + "\n");
+            ownFailure.write(Optional.empty());
+            otherFailure.write(Optional.empty());
+            return "proved the backup " + backup.label() + ": restored it with all WAL that follows, and "
+                    + proved.what();
+        });
+    }
+
+    /** A verification that did not begin says nothing about the backup, so it neither suspends expiry nor resumes it. */
+    private void recordFailure(Exception cause) {
+        try {
+            Optional<Long> system = DataDirectoryLook.systemIdentifier(on.files());
+            if (system.isPresent()) {
+                boolean hasBegun = !(cause instanceof NotBegun || cause instanceof StanzaMissing);
+                ownFailure.write(Optional.of(new FailedVerification(
+                        on.settings().node().toString(),
+                        system.get(),
+                        Instant.now(),
+                        hasBegun || isExpirySuspended(system.get()),
+                        String.valueOf(cause.getMessage()))));
+            }
+        } catch (IOException notStored) {
+            cause.addSuppressed(notStored);
+        }
+    }
+
+    /** Returns the last verification on this node, if it failed. */
+    public Optional<FailedVerification> ownFailedVerification() throws IOException {
+        return ownFailure.read();
+    }
+
+    public void forgetOwnFailedVerification() throws IOException {
+        ownFailure.write(Optional.empty());
+    }
+
+    /** Returns the failed verification that another node has reported. */
+    public Optional<FailedVerification> failedVerificationOfPeer() throws IOException {
+        return otherFailure.read();
+    }
+
+    public void storeFailedVerificationOfPeer(Optional<FailedVerification> failure) throws IOException {
+        otherFailure.write(failure);
+    }
+
+    /** Removes the listings of the repository that a killed agent has left. Must not run while the repository is inspected. */
+    public void removeLeftoverListings() throws IOException {
+        PgBackRest.removeLeftoverOutput(on);
+    }
+
+    /** One is under way, or was when an agent ended. */
+    public boolean isProofLeft() {
+        return new BackupProof(on).isLeft();
+    }
+
+    /** Ends and removes what the proof of an earlier agent has left. Not while one is under way. */
+    public void tidy() throws IOException, InterruptedException {
+        new BackupProof(on).tidy();
+    }
+
+    /** Empty when this node has proved none. */
+    public Optional<Proof> lastProof() throws IOException {
+        return StateFile.ignoreIfDamaged(proofFile(), ISO_8859_1, ServerBackups::parseVerification);
+    }
+
+    private static Optional<Proof> parseVerification(String text) {
+        Matcher words = PROOF.matcher(text);
+        return words.matches()
+                ? Optional.of(new Proof(
+                        words.group(1),
+                        new BigInteger(words.group(2)).longValue(),
+                        Instant.ofEpochSecond(Long.parseLong(words.group(3)))))
+                : Optional.empty();
+    }
+
+    private Path proofFile() {
+        return on.files().state().resolve("backup_proof.txt");
+    }
+
+    /** When the newest dump was begun; empty when there is none. */
+    public Optional<Instant> lastDump(DumpPlan plan, Instant now) throws IOException {
+        return new Dumps(on, plan).last(now);
+    }
+
+    /** See {@link Dumps#omissions}. */
+    public List<String> dumpOmissions(DumpPlan plan, Instant now) throws IOException {
+        return new Dumps(on, plan).omissions(now);
+    }
+
+    /** See {@link Dumps#isDirectoryRemembered}. */
+    public boolean remembersDumpDirectory(DumpPlan plan) throws IOException {
+        return new Dumps(on, plan).isDirectoryRemembered();
+    }
+
+    /** See {@link Dumps#rememberDirectory}. */
+    public void rememberDumpDirectory(DumpPlan plan) throws IOException {
+        new Dumps(on, plan).rememberDirectory();
+    }
+
+    /** On the primary. Returns what was made, for people. */
+    public String dump(DumpPlan plan, Instant now, Duration limit) throws IOException, InterruptedException {
+        return attempt(limit, deadline -> "dumped all databases into " + new Dumps(on, plan).make(now, deadline));
+    }
+
+    /** What people see in the status, until the next one. */
+    public void report(BackupReport report, List<Remark> problems, List<Remark> notes) {
+        on.problems().note(TOPIC, notes);
+        on.problems().backups(report);
+        on.problems().report(TOPIC, problems);
+    }
+}

@@ -1,0 +1,198 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.wal.WalSegments;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Provides the WAL segments and history files of one database system, from its {@code pg_wal} on this host and from the archive. */
+final class ArchivedFiles implements AutoCloseable {
+    private static final String HISTORY = "[0-9A-F]{8}\\.history";
+
+    /** The directory of an archive is named after the major version and the position of the system in the stanza's history. */
+    private static final Pattern ARCHIVED = Pattern.compile("([0-9]{1,3})-([0-9]{1,9})/(?:(" + HISTORY
+            + ")|[0-9A-F]{16}/(" + WalSegments.NAME + ")-[0-9a-f]{40}(?:\\.[a-z0-9]+)?)");
+
+    private static final int CACHED_FILES = 3;
+
+    private final ServerContext on;
+    private final BackupPlan plan;
+    private final long system;
+    private final Optional<Path> local;
+    private final Deadline deadline;
+    private final Path work;
+    private final NavigableSet<String> names = new TreeSet<>();
+    private final Deque<Path> cached = new ArrayDeque<>();
+    private int version;
+
+    /** Reports that pgBackRest could not return one file, which says nothing about the others. */
+    static final class Unreadable extends OperationFailed {
+        private static final long serialVersionUID = 1L;
+
+        Unreadable(String name, String cause) {
+            super(name + " cannot be read from the archive: " + cause.strip().replaceAll("\\s+", " "));
+        }
+    }
+
+    private ArchivedFiles(ServerContext on, BackupPlan plan, long system, Optional<Path> local, Deadline deadline) {
+        this.on = on;
+        this.plan = plan;
+        this.system = system;
+        this.local = local;
+        this.deadline = deadline;
+        this.work = on.files().beside(".reading-wal");
+    }
+
+    /**
+     * Lists the files. Only one instance may be open at a time.
+     *
+     * @param systems those of the stanza, in the order of its history
+     * @param local the {@code pg_wal} of this system, if this host has its data
+     */
+    static ArchivedFiles open(
+            ServerContext on, BackupPlan plan, List<Long> systems, long system, Optional<Path> local, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        ArchivedFiles files = new ArchivedFiles(on, plan, system, local, deadline);
+        files.close();
+        on.writer().makeDirectory(files.work);
+        boolean isListed = false;
+        try {
+            // In this order, a segment that is archived and recycled meanwhile is in one of the lists.
+            files.listLocal();
+            files.listArchive(systems);
+            isListed = true;
+            return files;
+        } finally {
+            if (!isListed) {
+                files.close();
+            }
+        }
+    }
+
+    private void listLocal() throws IOException {
+        if (local.isEmpty()) {
+            return;
+        }
+        try (Stream<Path> all = Files.list(local.get())) {
+            for (Path file : all.toList()) {
+                String name = String.valueOf(file.getFileName());
+                if (name.matches(HISTORY)
+                        || (name.matches(WalSegments.NAME)
+                                && segmentBytes(file, name).isPresent())) {
+                    names.add(name);
+                }
+            }
+        }
+    }
+
+    /** Returns the segment size from the header; nothing for a file that is gone, or was recycled and not yet written. */
+    static Optional<Long> segmentBytes(Path file, String name) throws IOException {
+        try (InputStream content = Files.newInputStream(file)) {
+            ByteBuffer header =
+                    ByteBuffer.wrap(content.readNBytes(WalReader.LONG_HEADER)).order(ByteOrder.nativeOrder());
+            if (header.limit() < WalReader.LONG_HEADER) {
+                return Optional.empty();
+            }
+            long bytes = header.getInt(32);
+            return bytes > 0 && WalSegments.start(name, bytes).value() == header.getLong(8)
+                    ? Optional.of(bytes)
+                    : Optional.empty();
+        } catch (NoSuchFileException recycled) {
+            return Optional.empty();
+        }
+    }
+
+    private void listArchive(List<Long> systems) throws IOException, OperationFailed, InterruptedException {
+        RepositoryListing.Visitor visitor = (path, bytes, modified) -> {
+            Matcher file = ARCHIVED.matcher(path);
+            int index = file.matches() ? Integer.parseInt(file.group(2)) - 1 : -1;
+            if (index >= 0 && index < systems.size() && systems.get(index) == system) {
+                version = Integer.parseInt(file.group(1));
+                names.add(file.group(3) == null ? file.group(4) : file.group(3));
+            }
+        };
+        new PgBackRest(on, plan).list("archive/" + plan.stanza(), visitor, deadline);
+    }
+
+    /** Returns the names of the segments and history files, sorted by timeline and then by location. */
+    NavigableSet<String> names() {
+        return names;
+    }
+
+    /** Returns a readable copy of one of {@link #names}. It remains valid until the next call. */
+    Path get(String name) throws IOException, OperationFailed, InterruptedException {
+        Optional<Path> own = local.map(directory -> directory.resolve(name));
+        if (own.isPresent()
+                && (name.matches(HISTORY)
+                        ? Files.exists(own.get())
+                        : segmentBytes(own.get(), name).isPresent())) {
+            return own.get();
+        }
+        Path copy = work.resolve(name);
+        if (!cached.contains(copy)) {
+            if (cached.size() == CACHED_FILES) {
+                Files.deleteIfExists(cached.removeFirst());
+            }
+            List<String> command = new ArrayList<>(List.of(PgBackRest.PROGRAM, "archive-get"));
+            command.addAll(plan.whereabouts());
+            command.addAll(List.of("--log-level-console=off", "--log-level-stderr=warn", "--no-archive-async"));
+            command.addAll(List.of("--pg1-path=" + identity(), name, copy.toString()));
+            ProgramRun run = on.programs().other(command, deadline, line -> {});
+            if (!run.isSuccess()) {
+                Files.deleteIfExists(copy);
+                throw new Unreadable(name, "pgbackrest " + run.summary());
+            }
+            cached.addLast(copy);
+        }
+        return copy;
+    }
+
+    /** Creates a data directory that has only a control file: pgBackRest selects the archive by its version and system identifier. */
+    private Path identity() throws IOException, OperationFailed, InterruptedException {
+        ServerFiles empty = new ServerFiles(work.resolve("data"), on.files().state());
+        if (Files.notExists(empty.data())) {
+            for (String directory : List.of("", "global", "pg_wal", "pg_wal/archive_status", "pg_wal/summaries")) {
+                on.writer().makeDirectory(empty.data().resolve(directory));
+            }
+            on.writer().writeForThisRun(empty.data().resolve("PG_VERSION"), version + "\n");
+            on.writer().writeForThisRun(empty.control(), "");
+            String unused = on.programs()
+                    .ofRelease(version, deadline)
+                    .output(
+                            "pg_resetwal",
+                            List.of("-f", "--wal-segsize=1", "-D", empty.data().toString()),
+                            deadline);
+            on.writer()
+                    .writeForThisRun(empty.control(), NewIdentity.changed(Files.readAllBytes(empty.control()), system));
+        }
+        return empty.data();
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (Files.exists(work)) {
+            FileTree.remove(work);
+        }
+    }
+}

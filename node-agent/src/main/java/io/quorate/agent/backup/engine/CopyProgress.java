@@ -1,0 +1,48 @@
+package io.quorate.agent.backup.engine;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads pgBackRest's lines, and tells in steps how far a backup or a restore is, and how long the rest will take. */
+final class CopyProgress implements Consumer<String> {
+    private static final Pattern PROGRESS = Pattern.compile("[(, ]([0-9]{1,3})(?:\\.[0-9]+)?%\\)");
+    private static final int ALL = 100;
+    private static final int STEP = 10;
+    /** After each line: a small database needs none. */
+    private static final Duration QUIET = Duration.ofSeconds(3);
+
+    private final Consumer<String> phases;
+    private final LongSupplier nanoTime;
+    private final long start;
+    private long toldAt;
+    private int told;
+
+    CopyProgress(Consumer<String> phases, LongSupplier nanoTime) {
+        this.phases = phases;
+        this.nanoTime = nanoTime;
+        this.start = nanoTime.getAsLong();
+        this.toldAt = start;
+    }
+
+    @Override
+    public void accept(String line) {
+        Matcher matcher = PROGRESS.matcher(line);
+        if (!matcher.find()) {
+            return;
+        }
+        int percent = Math.min(ALL, Integer.parseInt(matcher.group(1)));
+        long now = nanoTime.getAsLong();
+        if (percent >= told + STEP && now - toldAt >= QUIET.toNanos()) {
+            toldAt = now;
+            told = percent - percent % STEP;
+            long minutes = Duration.ofNanos(now - start)
+                    .multipliedBy(ALL - percent)
+                    .dividedBy(percent)
+                    .toMinutes();
+            phases.accept(told + " % copied" + (minutes == 0 ? "" : ", about " + minutes + " min left"));
+        }
+    }
+}

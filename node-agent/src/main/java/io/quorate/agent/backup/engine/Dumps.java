@@ -1,0 +1,227 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.backup.model.DumpPlan;
+import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Maintains the dumps of all databases: a directory for each time, with a file for each database and one for the global objects. Only a complete dump
+ * is named by its time alone, and only such a dump counts for the schedule and makes older complete ones expire. Dumps are made on the primary, because
+ * a standby cancels long queries.
+ */
+public final class Dumps {
+    /** By so much those of the nodes may differ. */
+    private static final Duration CLOCKS = Duration.ofMinutes(5);
+
+    private static final String COMPLETE = "";
+    /** Some databases could not be dumped. The files of the others are usable. */
+    private static final String INCOMPLETE = ".incomplete";
+    /** The directory is being written or removed. */
+    private static final String PARTIAL = ".partial";
+
+    private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmm'Z'", Locale.ROOT);
+    private static final int MOST_FAILURES_REPORTED = 5;
+
+    private final ServerContext on;
+    private final DumpPlan plan;
+    private final Path place;
+
+    /** @param closed the quoted names of the databases that were omitted because they do not accept connections */
+    public record Made(Path directory, List<String> closed) {
+        @Override
+        public String toString() {
+            return directory
+                    + (closed.isEmpty()
+                            ? ""
+                            : ", except those that do not accept connections: " + String.join(", ", closed));
+        }
+    }
+
+    public Dumps(ServerContext on, DumpPlan plan) {
+        this.on = on;
+        this.plan = plan;
+        this.place = Path.of(plan.directory()).resolve(on.settings().cluster());
+    }
+
+    /** When the newest one was begun; empty when there is none. What a wrong clock has named does not count. */
+    public Optional<Instant> last(Instant now) throws IOException {
+        return newest(COMPLETE, now).map(time -> time.toInstant(ZoneOffset.UTC));
+    }
+
+    /** Describes the first few databases that the newest complete dump omits. */
+    public List<String> omissions(Instant now) throws IOException {
+        Optional<Path> file = newest(COMPLETE, now)
+                .map(time -> path(time, COMPLETE).resolve(DumpWriter.OMISSIONS))
+                .filter(Files::exists);
+        return file.isPresent()
+                ? RawText.readable(RawText.read(file.get()))
+                        .lines()
+                        .limit(MOST_FAILURES_REPORTED)
+                        .toList()
+                : List.of();
+    }
+
+    private Optional<LocalDateTime> newest(String suffix, Instant now) throws IOException {
+        return until(LocalDateTime.ofInstant(now.plus(CLOCKS), ZoneOffset.UTC), suffix).stream()
+                .max(LocalDateTime::compareTo);
+    }
+
+    /**
+     * Makes a dump and removes the expired ones. Until the next dump is due, an incomplete one is continued instead, so that a retry does not read
+     * every database again.
+     *
+     * @throws OperationFailed if the dump is incomplete
+     */
+    public Made make(Instant now, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        requireMounted();
+        on.writer().makeDirectory(place);
+        rememberDirectory();
+        removeUnfinished();
+        Optional<LocalDateTime> continued = newest(INCOMPLETE, now)
+                .filter(begun ->
+                        !plan.isDue(Optional.of(begun.toInstant(ZoneOffset.UTC)), now, ZoneId.systemDefault()));
+        LocalDateTime time =
+                continued.orElse(LocalDateTime.ofInstant(now, ZoneOffset.UTC).truncatedTo(ChronoUnit.MINUTES));
+        Path partial = path(time, "." + on.settings().node() + PARTIAL);
+        Path written = continued.isPresent() ? path(time, INCOMPLETE) : partial;
+        DumpWriter.Outcome outcome;
+        Path made;
+        try {
+            outcome = new DumpWriter(on, written, deadline).write();
+            made = path(time, outcome.failures().isEmpty() ? COMPLETE : INCOMPLETE);
+            on.writer().rename(written, made);
+        } finally {
+            if (Files.exists(partial)) {
+                FileTree.remove(partial);
+            }
+        }
+        expire(time, outcome.failures().isEmpty());
+        if (!outcome.failures().isEmpty()) {
+            throw new OperationFailed(summary(outcome.failures()) + "; the other databases are in " + made);
+        }
+        return new Made(made, outcome.closed());
+    }
+
+    private static String summary(List<String> failures) {
+        int shown = Math.min(failures.size(), MOST_FAILURES_REPORTED);
+        return String.join("; ", failures.subList(0, shown))
+                + (shown < failures.size() ? "; and " + (failures.size() - shown) + " more" : "");
+    }
+
+    /** A mount point is an ordinary directory while nothing is mounted on it, but it lacks the cluster's subdirectory. */
+    private void requireMounted() throws IOException, NotBegun {
+        if (!Files.isDirectory(Path.of(plan.directory()))) {
+            throw new NotBegun(plan.directory() + " is no directory: mount it, or make it");
+        }
+        if (isDirectoryRemembered() && !Files.isDirectory(place)) {
+            throw new NotBegun(place + " held the dumps of this cluster and is missing now. Mount " + plan.directory()
+                    + ", or, if the dumps were removed on purpose, create " + place + " as PostgreSQL's user");
+        }
+    }
+
+    /** Records on this node that the cluster's subdirectory exists, if it does. May block on a network file system. */
+    public void rememberDirectory() throws IOException {
+        if (Files.isDirectory(place)) {
+            boolean unused = on.writer().writeChanged(record(), place + "\n");
+        }
+    }
+
+    /** Reads only the local state directory. */
+    public boolean isDirectoryRemembered() throws IOException {
+        return Files.exists(record()) && RawText.read(record()).equals(RawText.of(place + "\n"));
+    }
+
+    /** Allows dumps to begin again in an empty directory when they are turned on again. */
+    public void forgetDirectory() throws IOException {
+        if (isDirectoryRemembered()) {
+            on.writer().delete(record());
+        }
+    }
+
+    private Path record() {
+        return on.files().state().resolve("dump_directory.txt");
+    }
+
+    /** An incomplete dump expires as if it were complete, so that a lasting failure does not fill the disk. */
+    private void expire(LocalDateTime newest, boolean isComplete) throws IOException {
+        List<LocalDateTime> complete = until(newest, COMPLETE);
+        List<LocalDateTime> incomplete = until(newest, INCOMPLETE);
+        for (LocalDateTime old : plan.surplus(
+                Stream.concat(complete.stream(), incomplete.stream()).distinct().toList())) {
+            if (incomplete.contains(old)) {
+                remove(old, INCOMPLETE);
+            }
+        }
+        if (isComplete) {
+            for (LocalDateTime old : plan.surplus(complete)) {
+                remove(old, COMPLETE);
+            }
+        }
+    }
+
+    /** A half-removed dump must not keep the name of a usable one. */
+    private void remove(LocalDateTime time, String suffix) throws IOException {
+        on.writer().rename(path(time, suffix), path(time, PARTIAL));
+        FileTree.remove(path(time, PARTIAL));
+    }
+
+    /** Of an agent that was lost, or of the primary before. */
+    private void removeUnfinished() throws IOException {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(place, "[0-9]*Z*" + PARTIAL)) {
+            for (Path entry : entries) {
+                FileTree.remove(entry);
+            }
+        }
+    }
+
+    private Path path(LocalDateTime time, String suffix) {
+        return place.resolve(NAME.format(time) + suffix);
+    }
+
+    private List<LocalDateTime> until(LocalDateTime latest, String suffix) throws IOException {
+        List<LocalDateTime> found = new ArrayList<>();
+        if (Files.isDirectory(place)) {
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(place, "*Z" + suffix)) {
+                for (Path entry : entries) {
+                    String name = String.valueOf(entry.getFileName());
+                    time(name.substring(0, name.length() - suffix.length()))
+                            .filter(time -> !time.isAfter(latest))
+                            .ifPresent(found::add);
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Whatever has another name is somebody else's. */
+    private static Optional<LocalDateTime> time(String name) {
+        try {
+            return Optional.of(LocalDateTime.parse(name, NAME));
+        } catch (DateTimeParseException notOurs) {
+            return Optional.empty();
+        }
+    }
+}

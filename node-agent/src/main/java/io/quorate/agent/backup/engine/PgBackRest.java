@@ -1,0 +1,446 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.StanzaMissing;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Makes, keeps and restores backups. What pgBackRest's own file on this host says holds as well, such as the keys of a repository, but for what
+ * is given here.
+ */
+public final class PgBackRest {
+    /** For a restore beside living data: whatever pgBackRest's own file says, no link of the backup leads into those. */
+    public static final List<String> OWN_PLACES_ONLY = List.of("--no-link-all", "--reset-link-map");
+
+    static final String PROGRAM = "pgbackrest";
+
+    private static final Duration QUESTION = Duration.ofMinutes(1);
+    /** Its exit code when it finds no server that it needs. */
+    private static final int NO_SERVER = 56;
+
+    /** The exit codes for a wrong checksum, and for a file that cannot be decompressed, parsed or decrypted. */
+    private static final Set<Integer> CORRUPT_FILE = Set.of(26, 29, 95);
+
+    /** With several repositories, newer versions print one line for each. */
+    private static final Pattern CURRENT_VALUE = Pattern.compile("(?m)^current:(?: |\\n +repo1: )(.+)$");
+
+    private static final Pattern MANIFEST_REFERENCE = Pattern.compile("\"reference\":\"([^\"]+)\"");
+    private static final int MAX_FILES_MARKED = 20;
+    private static final String OUTPUT_PREFIX = "backups-";
+
+    private final ServerContext on;
+    private final BackupPlan plan;
+
+    public PgBackRest(ServerContext on, BackupPlan plan) {
+        this.on = on;
+        this.plan = plan;
+    }
+
+    /** What the repository has. */
+    public BackupInfo info(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        return info(List.of(), deadline);
+    }
+
+    /** Places by OID. */
+    public Map<String, String> tablespaces(StoredBackup backup, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        return info(List.of("--set=" + backup.label()), deadline).tablespaces();
+    }
+
+    List<String> filesWithPageErrors(StoredBackup backup, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        return info(List.of("--set=" + backup.label()), deadline).pageErrors(backup.label());
+    }
+
+    private BackupInfo info(List<String> more, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        List<String> all = new ArrayList<>(more);
+        all.add("--output=json");
+        return query("info", all, answer -> BackupInfo.parse(Files.readString(answer)), deadline.atMost(QUESTION));
+    }
+
+    /** Returns what the repository has, and throws {@link StanzaMissing} if the stanza does not exist. */
+    public BackupInfo infoOfExistingStanza(Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        BackupInfo info = info(deadline);
+        if (!info.hasStanza()) {
+            throw new StanzaMissing(plan);
+        }
+        return info;
+    }
+
+    /**
+     * Returns the same as {@link #infoOfExistingStanza}, and also marks the backups whose files are missing or truncated. It compares the size
+     * of each backup's directory with the size that pgBackRest recorded, which takes one listing and reads no file.
+     */
+    public BackupInfo infoWithFileCheck(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        BackupInfo info = infoOfExistingStanza(deadline);
+        Map<String, Long> sizes = new HashMap<>();
+        Set<String> withManifest = new HashSet<>();
+        list(
+                "backup/" + plan.stanza(),
+                (path, bytes, modified) -> {
+                    String[] parts = path.split("/", 3);
+                    if (parts.length == 3) {
+                        sizes.merge(parts[0], bytes, Long::sum);
+                    } else if (parts.length == 2 && parts[1].startsWith("backup.manifest") && bytes > 0) {
+                        withManifest.add(parts[0]);
+                    }
+                },
+                deadline);
+        return info.with(
+                BackupInfo.Damage.MISSING_FILES,
+                info.backups().stream()
+                        .filter(backup -> !withManifest.contains(backup.label())
+                                || sizes.getOrDefault(backup.label(), 0L) < backup.storedBytes())
+                        .map(StoredBackup::label)
+                        .toList());
+    }
+
+    /** Lists the WAL of the stanza's current database system. */
+    void listArchive(BackupInfo info, RepositoryListing.Visitor visitor, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        String id = info.archiveId()
+                .orElseThrow(() -> new OperationFailed("pgbackrest info names no archive for the current database"));
+        list("archive/" + plan.stanza() + "/" + id, visitor, deadline);
+    }
+
+    /** Lists a directory of the repository recursively. */
+    void list(String directory, RepositoryListing.Visitor visitor, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Path unused = query(
+                "repo-ls",
+                List.of("--recurse", "--output=json", directory),
+                answer -> {
+                    try (InputStream json = Files.newInputStream(answer)) {
+                        RepositoryListing.read(json, visitor);
+                    }
+                    return answer;
+                },
+                deadline);
+    }
+
+    @FunctionalInterface
+    private interface OutputReader<T> {
+        T read(Path output) throws IOException;
+    }
+
+    private <T> T query(String name, List<String> more, OutputReader<T> reader, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        // A program's output is kept for messages only, and this may be long. Each thread may ask.
+        Path answer = on.files().state().resolve(OUTPUT_PREFIX + UUID.randomUUID() + ".json");
+        List<String> command = new ArrayList<>(
+                List.of("/bin/sh", "-c", "umask 077 && exec \"$@\" >\"$0\"", answer.toString(), PROGRAM));
+        command.addAll(List.of("--repo=1", "--log-level-console=off", "--log-level-stderr=warn"));
+        command.addAll(options(name, more));
+        try {
+            require(name, on.programs().other(command, deadline, line -> {}));
+            return reader.read(answer);
+        } finally {
+            Files.deleteIfExists(answer);
+        }
+    }
+
+    /** Removes the output files of queries that an earlier agent did not finish. */
+    public static void removeLeftoverOutput(ServerContext on) throws IOException {
+        if (Files.isDirectory(on.files().state())) {
+            try (DirectoryStream<Path> files =
+                    Files.newDirectoryStream(on.files().state(), OUTPUT_PREFIX + "*.json")) {
+                for (Path file : files) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        }
+    }
+
+    /** Records in the repository that these files of a restored backup are damaged, on the backups that hold them. */
+    void markDamaged(StoredBackup restored, Set<String> files, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Map<String, List<String>> byHolder = new TreeMap<>();
+        byHolder.put(restored.label(), new ArrayList<>(files));
+        Path unused = query(
+                "repo-get",
+                List.of("backup/" + plan.stanza() + "/" + restored.label() + "/backup.manifest"),
+                manifest -> {
+                    try (Stream<String> lines = Files.lines(manifest, StandardCharsets.ISO_8859_1)) {
+                        lines.forEach(line -> {
+                            String file = line.split("=", 2)[0].replaceFirst("^pg_data/", "");
+                            Matcher reference = MANIFEST_REFERENCE.matcher(line);
+                            if (files.contains(file) && reference.find()) {
+                                byHolder.computeIfAbsent(reference.group(1), label -> new ArrayList<>())
+                                        .add(file);
+                            }
+                        });
+                    }
+                    return manifest;
+                },
+                deadline);
+        for (Map.Entry<String, List<String>> holder : byHolder.entrySet()) {
+            String names = holder.getValue().stream().limit(MAX_FILES_MARKED).collect(Collectors.joining(" "));
+            annotate(holder.getKey(), BackupInfo.DAMAGED, names, deadline);
+        }
+    }
+
+    /** Sets an annotation of a backup. An empty value removes it. */
+    void annotate(String label, String key, String value, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        List<String> more = List.of("--repo=1", "--set=" + label, "--annotation=" + key + "=" + value);
+        require("annotate", run("annotate", more, phase -> {}, deadline));
+    }
+
+    /** Creates the stanza for this node's database system. The caller decides whether that is allowed: see {@link StanzaRecord}. */
+    public void createStanza(Deadline deadline) throws OperationFailed, InterruptedException {
+        require("stanza-create", run("stanza-create", server(deadline), phase -> {}, deadline));
+    }
+
+    /**
+     * Makes an existing stanza accept WAL and backups of this node's database system.
+     *
+     * @param earlier identifiers of the systems that the cluster had before, unsigned
+     * @throws StanzaMissing if there is no stanza
+     */
+    public void makeReady(Set<Long> earlier, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        long present = on.programs().controlData(on.files().data(), deadline).systemIdentifier();
+        long last = infoOfExistingStanza(deadline).contents().system();
+        if (last == present) {
+            return;
+        }
+        if (!earlier.contains(last)) {
+            throw new NotBegun(ofAnother(last));
+        }
+        // The name of the command would mislead after a restore.
+        require("could not update the stanza", run("stanza-upgrade", server(deadline), phase -> {}, deadline));
+    }
+
+    String ofAnother(long system) {
+        return "the stanza " + plan.stanza() + " belongs to another database system, " + Long.toUnsignedString(system)
+                + ": choose another name with 'clusterctl backup setup --stanza NAME'";
+    }
+
+    /**
+     * Makes a backup and expires nothing, because only the result shows whether the backup is sound.
+     *
+     * @param type full, diff or incr; pgBackRest makes a full one where there is none
+     * @return whether a standby was copied
+     */
+    public boolean backUp(String type, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Optional<RepositoryHost> host = host(deadline);
+        // A repository host finds the primary among the nodes in its own configuration file.
+        List<String> more = new ArrayList<>(host.isPresent() ? List.of() : server(deadline));
+        // The fence: a restored copy has none, and pgBackRest could not write its own files there.
+        more.addAll(List.of("--type=" + type, "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal"));
+        more.add("--annotation=" + BackupInfo.MAKER + "=" + on.settings().node());
+        more.add("--no-expire-auto");
+        if (plan.isFromStandby()) {
+            List<String> ofStandby = new ArrayList<>(more);
+            ofStandby.add("--backup-standby");
+            ProgramRun run = run(host, "backup", ofStandby, phases, deadline);
+            if (run.exitCode() != NO_SERVER) {
+                require("backup", run);
+                return true;
+            }
+            phases.accept("pgBackRest reaches no standby: the primary is copied");
+            more.add("--no-backup-standby");
+        }
+        require("backup", run(host, "backup", more, phases, deadline));
+        return false;
+    }
+
+    /**
+     * Applies the retention policy of the plan or of pgBackRest's configuration file, counting only sound backups.
+     *
+     * @param info the contents of the repository after the last backup
+     */
+    public void expire(BackupInfo info, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        Optional<RepositoryHost> host = host(deadline);
+        boolean isTurnedOff = option(host, "backup", "expire-auto", deadline)
+                .filter(Set.of("false", "n")::contains)
+                .isPresent();
+        if (isTurnedOff || !plan.mayExpire(info.backups())) {
+            return;
+        }
+        Optional<Integer> count = plan.kept(info.areAllOwn());
+        // Without --repo, pgBackRest would also expire backups in other repositories, which Quorate does not inspect.
+        List<String> more = new ArrayList<>(List.of("--repo=1"));
+        if (info.backups().stream().anyMatch(StoredBackup::isDamaged)) {
+            Optional<Retention> policy = count.isPresent()
+                    ? Optional.of(new Retention(count.get(), false))
+                    : configuredRetention(host, deadline);
+            if (policy.isEmpty()) {
+                return;
+            }
+            count = Optional.of(policy.get().fullBackupsToKeep(info.backups(), Instant.now()));
+            // The policies for WAL and for differential backups would count damaged backups too.
+            more.addAll(List.of("--reset-repo1-retention-diff", "--repo1-retention-archive-type=full"));
+            more.add("--repo1-retention-archive=" + count.get());
+        }
+        count.ifPresent(
+                full -> more.addAll(List.of("--repo1-retention-full-type=count", "--repo1-retention-full=" + full)));
+        require("expire", run(host, "expire", more, phase -> {}, deadline));
+    }
+
+    private Optional<Retention> configuredRetention(Optional<RepositoryHost> host, Deadline deadline)
+            throws IOException, InterruptedException {
+        boolean isInDays =
+                option(host, "expire", "repo-retention-full-type", deadline).equals(Optional.of("time"));
+        return option(host, "expire", "repo-retention-full", deadline)
+                .filter(amount -> amount.matches("[0-9]{1,7}"))
+                .map(amount -> new Retention(Integer.parseInt(amount), isInDays));
+    }
+
+    /** Returns whether expiry may remove the WAL between backups that it keeps. The configuration of a TLS host cannot be read. */
+    boolean mayWalExpireEarly(Deadline deadline) throws IOException, InterruptedException {
+        Optional<RepositoryHost> host = host(deadline);
+        return host.filter(each -> !each.acceptsCommands()).isPresent()
+                || option(host, "expire", "repo-retention-archive", deadline).isPresent()
+                || option(host, "expire", "repo-retention-archive-type", deadline)
+                        .filter(type -> !type.equals(StoredBackup.FULL))
+                        .isPresent();
+    }
+
+    Optional<RepositoryHost> host(Deadline deadline) throws IOException, InterruptedException {
+        return RepositoryHost.of(name -> option(Optional.empty(), "info", name, deadline));
+    }
+
+    /** Returns the name of the repository host if the agent cannot start backups there. */
+    public Optional<String> externalHost(Deadline deadline) throws IOException, InterruptedException {
+        return host(deadline).filter(host -> !host.acceptsCommands()).map(RepositoryHost::name);
+    }
+
+    /**
+     * Returns the value of an option for the first repository; empty if it has its default. pgBackRest's help prints the value after it has
+     * merged all configuration files and the environment.
+     */
+    private Optional<String> option(Optional<RepositoryHost> host, String command, String name, Deadline deadline)
+            throws IOException, InterruptedException {
+        try {
+            List<String> help = command(host, "help", List.of(command, name));
+            ProgramRun run = on.programs().other(help, deadline.atMost(QUESTION), line -> {});
+            require("help", run);
+            return currentValue(run.output());
+        } catch (OperationFailed e) {
+            throw new IOException("could not read pgBackRest's option " + name + ": " + e.getMessage(), e);
+        }
+    }
+
+    static Optional<String> currentValue(String help) {
+        return CURRENT_VALUE
+                .matcher(help)
+                .results()
+                .map(found -> found.group(1).strip())
+                .findFirst();
+    }
+
+    /** @param place an empty directory */
+    void restore(StoredBackup backup, Path place, List<String> more, Consumer<String> phases, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        List<String> all =
+                new ArrayList<>(List.of("--pg1-path=" + place, "--archive-mode=off", "--set=" + backup.label()));
+        // Of its own file: they would leave databases empty.
+        all.addAll(List.of("--reset-db-include", "--reset-db-exclude"));
+        all.addAll(more);
+        ProgramRun run = run("restore", all, phases, deadline);
+        if (!run.isTimedOut() && CORRUPT_FILE.contains(run.exitCode())) {
+            throw new CorruptBackup(failure("restore", run));
+        }
+        require("restore", run);
+    }
+
+    private List<String> server(Deadline deadline) throws OperationFailed {
+        String database;
+        // The database postgres, which is pgBackRest's default, may have been dropped or may refuse connections.
+        try (ServerSession session = on.sessions().open(deadline.atMost(QUESTION))) {
+            database = session.text("SELECT current_database()");
+        } catch (SQLException e) {
+            throw new OperationFailed("could not connect to PostgreSQL", e);
+        }
+        return List.of(
+                "--pg1-database=" + database,
+                "--pg1-path=" + on.files().data(),
+                "--pg1-socket-path=" + on.files().socketDirectory(),
+                "--pg1-port=" + on.settings().port(),
+                "--pg1-user=" + on.settings().superuser());
+    }
+
+    private ProgramRun run(String command, List<String> more, Consumer<String> phases, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        return run(Optional.empty(), command, more, phases, deadline);
+    }
+
+    /** @param host where to run the command; empty for this node */
+    private ProgramRun run(
+            Optional<RepositoryHost> host,
+            String command,
+            List<String> more,
+            Consumer<String> phases,
+            Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        List<String> all = new ArrayList<>(more);
+        all.add("--log-level-console=detail");
+        return on.programs().other(command(host, command, all), deadline, new CopyProgress(phases, System::nanoTime));
+    }
+
+    private List<String> command(Optional<RepositoryHost> host, String command, List<String> more) {
+        List<String> arguments = new ArrayList<>(options(command, more));
+        if (host.isPresent()) {
+            plan.config().ifPresent(local -> arguments.remove("--config=" + local));
+            return host.get().command(arguments);
+        }
+        arguments.add(0, PROGRAM);
+        return arguments;
+    }
+
+    private List<String> options(String command, List<String> more) {
+        List<String> all = new ArrayList<>(List.of(command));
+        all.addAll(plan.whereabouts());
+        all.addAll(more);
+        return all;
+    }
+
+    private static void require(String command, ProgramRun run) throws OperationFailed {
+        if (!run.isSuccess()) {
+            throw new OperationFailed(failure(command, run));
+        }
+    }
+
+    private static String failure(String command, ProgramRun run) {
+        String words = run.output()
+                .lines()
+                .filter(line -> line.contains("ERROR:") || line.contains("HINT:"))
+                .map(line -> line.replaceFirst(".*?(ERROR|HINT): *", "").strip())
+                .distinct()
+                .collect(Collectors.joining("; "));
+        return "pgbackrest " + command + ": " + (words.isEmpty() || run.isTimedOut() ? run.summary() : words);
+    }
+}

@@ -1,0 +1,339 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.backup.model.Lineage;
+import io.quorate.agent.backup.model.RecoveryPlan;
+import io.quorate.agent.backup.model.RecoveryResult;
+import io.quorate.agent.backup.model.RecoveryResult.Loss;
+import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.wal.HistoryFiles;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Restores a backup into a directory beside the present data, recovers it to the target, and checks that the target was reached. */
+public final class RestoredData {
+    private static final DateTimeFormatter FOR_POSTGRES = DateTimeFormatter.ofPattern(
+                    "yyyy-MM-dd HH:mm:ss.SSSSSS'+00'", Locale.ROOT)
+            .withZone(ZoneOffset.UTC);
+    private static final String HALF_DROPPED = "SELECT string_agg(datname, ', ') FROM pg_database"
+            + " WHERE xmax::text <> '0' AND (datconnlimit = -2 OR pg_database_size(oid) = 0)";
+
+    private final ServerContext on;
+    private final RestorePoint point;
+    private final ServerFiles files;
+    private final PgBackRest tool;
+    private final ScratchServer server;
+
+    /** @param place must not be there yet */
+    public RestoredData(ServerContext on, RestorePoint point, Path place) {
+        this.on = on;
+        this.point = point;
+        this.files = new ServerFiles(place, on.files().state());
+        this.tool = new PgBackRest(on, point.plan());
+        this.server = new ScratchServer(on, place, ScratchServer.Use.RESTORE);
+    }
+
+    /** Finds the data directories on this host. Their {@code pg_wal} has the segments that are not archived yet. */
+    @FunctionalInterface
+    public interface LocalData {
+        Optional<ServerFiles> of(long system) throws IOException;
+    }
+
+    /** @param system the identifier of the new database system, unsigned */
+    public record Recovered(long system, RecoveryResult result) {}
+
+    /**
+     * Chooses the backup and the timeline.
+     *
+     * @param retained the database systems whose data this host has kept
+     * @throws NotBegun if the target is in the future, ambiguous or out of reach
+     */
+    public RecoveryPlan plan(LocalData local, List<Long> retained, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Optional<String> missing = new BackupTrial(on, point.plan()).ofProgram(deadline);
+        if (missing.isPresent()) {
+            throw new NotBegun(missing.get());
+        }
+        Instant now = Instant.now();
+        if (point.time().filter(time -> time.toInstant().isAfter(now)).isPresent()) {
+            throw new NotBegun(point + " lies ahead, it is " + now.truncatedTo(ChronoUnit.SECONDS)
+                    + " here: name an earlier time, or latest");
+        }
+        BackupInfo info = tool.infoWithFileCheck(deadline);
+        Optional<Long> present = DataDirectoryLook.systemIdentifier(on.files());
+        Optional<RecoveryPlanner.Running> running = present.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new RecoveryPlanner.Running(
+                        present.get(), lineageOf(on.files()).timeline()));
+        List<Long> systems = Stream.of(
+                        info.systems(), retained, present.stream().toList())
+                .flatMap(List::stream)
+                .toList();
+        RecoveryPlan plan = new RecoveryPlanner(
+                        point,
+                        info.backups(),
+                        systems,
+                        running,
+                        system -> wal(info, system, local.of(system), deadline))
+                .plan(phases);
+        return plan.withWarnings(RecoveryReport.unlogged(on.files()).stream().toList());
+    }
+
+    private SystemWal wal(BackupInfo info, long system, Optional<ServerFiles> local, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        return new SystemWal(
+                ArchivedFiles.open(on, point.plan(), info.systems(), system, local.map(ServerFiles::wal), deadline));
+    }
+
+    private static Lineage lineageOf(ServerFiles data) throws IOException {
+        return SystemWal.lineage(new HistoryFiles(data.data()).newest().orElseGet(TimelineHistory::first));
+    }
+
+    /**
+     * Copies the backup, while the cluster serves.
+     *
+     * @param places options of pgBackRest for what lies elsewhere
+     */
+    public void fetch(StoredBackup source, List<String> places, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        on.writer().makeDirectory(files.data());
+        List<String> more = new ArrayList<>(places);
+        // The target is set before the replay. Newer versions of pgBackRest refuse a backup that does not lead to the
+        // latest timeline, and recovery options from its configuration file would remain in the restored data.
+        more.addAll(List.of("--type=default", "--target-timeline=current", "--reset-recovery-option", "--no-delta"));
+        tool.restore(source, files.data(), more, phases, deadline);
+    }
+
+    /** Replays WAL from the archive up to the target and shuts the server down. The data keep their system identifier. */
+    public RecoveryResult recover(RecoveryPlan plan, boolean isBesideTablespaces, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        try (SystemWal wal = wal(tool.info(deadline), plan.backup().system(), Optional.empty(), deadline)) {
+            copyHistories(wal);
+            WalSupply supply = new WalSupply(
+                    point.plan(), lastSegment(wal, plan.lineage()), Optional.empty(), isBesideTablespaces);
+            RecoveryEnd end = replay(plan, plan.lineage(), supply, Optional.empty(), wal, deadline);
+            end.correctHistory(new HistoryFiles(files.data()));
+            // The recovery has archived nothing, and a later one needs the history file of the new timeline.
+            new WalSegments(files.wal()).await(on.writer(), TimelineHistory.fileName(end.started()));
+            return result(plan, end, lastCommit(wal, plan.lineage(), end), Optional.empty());
+        } finally {
+            server.end();
+        }
+    }
+
+    /**
+     * Makes the recovery start a timeline that the archive does not have yet, and keeps the cluster from archiving placeholders under the
+     * names of timelines that earlier restores have started.
+     */
+    private void copyHistories(SystemWal wal) throws IOException, OperationFailed, InterruptedException {
+        HistoryFiles histories = new HistoryFiles(files.data());
+        for (Timeline timeline : wal.histories()) {
+            histories.write(timeline, wal.history(timeline));
+            new WalSegments(files.wal()).markArchived(on.writer(), TimelineHistory.fileName(timeline));
+        }
+        Optional<Timeline> newest = Stream.concat(wal.histories().stream(), wal.timelines().stream())
+                .max(Comparator.naturalOrder());
+        if (newest.isPresent()) {
+            List<Timeline> unused = histories.reserve(new Timeline(newest.get().number() + 1));
+        }
+    }
+
+    /**
+     * Replays WAL up to the target, and makes the result a database system of its own.
+     *
+     * @param origin the data that the backup is of, shut down cleanly; empty if they are gone. They have the WAL that the archive lacks
+     * @param replaced the data that were in use until now, shut down cleanly
+     * @param isBesideTablespaces of other data on this host
+     */
+    public Recovered recoverAsNew(
+            RecoveryPlan plan,
+            Optional<ServerFiles> origin,
+            ServerFiles replaced,
+            boolean isBesideTablespaces,
+            Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Instant stopped = Files.getLastModifiedTime(replaced.control()).toInstant();
+        try (SystemWal wal = wal(tool.info(deadline), plan.backup().system(), origin, deadline)) {
+            Optional<Lineage> lineage = plan.lineage();
+            Optional<WalPosition> shutdown = Optional.empty();
+            if (origin.isPresent()) {
+                shutdown = Optional.of(server.programs(deadline)
+                        .controlData(origin.get().data(), deadline)
+                        .checkpoint());
+                // A restart during the copy has continued the planned timeline with a new one.
+                Lineage own = lineageOf(origin.get());
+                if (point.isLatest()
+                        && point.timeline().isEmpty()
+                        && own.timelines().contains(lineage.orElseThrow().timeline())) {
+                    lineage = Optional.of(own);
+                }
+            }
+            Optional<Timeline> target = lineage.map(Lineage::timeline);
+            Optional<WalPosition> known = shutdown.filter(last -> target.equals(Optional.of(last.timeline())));
+            WalSupply supply = new WalSupply(
+                    point.plan(), lastSegment(wal, lineage), origin.map(ServerFiles::wal), isBesideTablespaces);
+            RecoveryEnd end = replay(plan, lineage, supply, known, wal, deadline);
+            Optional<Instant> lastCommit = lastCommit(wal, lineage, end);
+            Instant since = point.time()
+                    .map(OffsetDateTime::toInstant)
+                    .or(() -> lastCommit)
+                    .orElse(plan.backup().end());
+            Loss estimate = new Loss(since, stopped, Optional.empty());
+            Optional<Loss> loss =
+                    origin.filter(same -> same.data().equals(replaced.data())).isEmpty()
+                            ? Optional.of(estimate)
+                            : RecoveryReport.loss(
+                                    wal,
+                                    lineageOf(replaced),
+                                    end.position(),
+                                    shutdown.orElseThrow().lsn(),
+                                    estimate,
+                                    point.time().isPresent());
+            RecoveryResult result = result(plan, end, lastCommit, loss);
+            long system = new NewIdentity(on.writer(), server.programs(deadline)).giveTo(files, deadline);
+            // pg_resetwal notes a wal_level with which no start behind the fence is possible. A server that runs notes
+            // its own.
+            server.serve(supply, "the restored data do not start", deadline);
+            shutDown(deadline);
+            return new Recovered(system, result);
+        } finally {
+            server.end();
+        }
+    }
+
+    private Optional<String> lastSegment(SystemWal wal, Optional<Lineage> lineage)
+            throws IOException, OperationFailed, InterruptedException {
+        return point.isLatest() ? wal.lastSegment(lineage.orElseThrow()) : Optional.empty();
+    }
+
+    /** @param shutdown the last record that was ever written on the lineage, if that is known */
+    private RecoveryEnd replay(
+            RecoveryPlan plan,
+            Optional<Lineage> lineage,
+            WalSupply supply,
+            Optional<WalPosition> shutdown,
+            SystemWal wal,
+            Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        setTarget(plan, lineage);
+        server.serve(supply, point + " cannot be reached with the WAL in the archive", deadline);
+        new HistoryFiles(files.data()).removeInheritedPlaceholder();
+        RecoveryEnd end = RecoveryEnd.of(
+                files,
+                server.programs(deadline).controlData(files.data(), deadline).walSegmentBytes());
+        end.require(point, plan, lineage);
+        Lsn reached = end.position().lsn();
+        if (point.isLatest()
+                && !shutdown.map(last -> reached.isAfter(last.lsn())).orElseGet(server::hasReplayedAll)) {
+            throw new OperationFailed("the archive has a gap: the WAL goes up to "
+                    + supply.last().orElse("nowhere") + ", and the recovery ended at LSN " + reached
+                    + "; --to lsn:" + reached + " restores what precedes it");
+        }
+        if (point.time().isPresent() || plan.stop().isPresent()) {
+            requireWholeDatabases(lastCommit(wal, lineage, end), deadline);
+        }
+        shutDown(deadline);
+        return end;
+    }
+
+    /** Replaces all recovery target settings, including those that the backup has in {@code postgresql.auto.conf}. */
+    private void setTarget(RecoveryPlan plan, Optional<Lineage> lineage) throws IOException {
+        Optional<Timeline> ofBackup = plan.backup().walEnd().map(WalPosition::timeline);
+        Map<String, String> settings = new TreeMap<>();
+        settings.put("recovery_target_action", "promote");
+        // A number requires a history file, which the archive may lack for the backup's own timeline.
+        settings.put(
+                "recovery_target_timeline",
+                lineage.map(Lineage::timeline)
+                        .filter(timeline -> !ofBackup.equals(Optional.of(timeline)))
+                        .map(timeline -> String.valueOf(timeline.number()))
+                        .orElse("current"));
+        if (plan.stop().isPresent()) {
+            settings.put("recovery_target_lsn", plan.stop().get().start().toString());
+            settings.put("recovery_target_inclusive", plan.stop().get().isInclusive() ? "on" : "off");
+        } else if (point.time().isPresent()) {
+            settings.put(
+                    "recovery_target_time", FOR_POSTGRES.format(point.time().get()));
+            settings.put("recovery_target_inclusive", "off");
+        } else if (!point.isLatest()) {
+            settings.put("recovery_target", "immediate");
+        }
+        Path file = files.data().resolve(ServerFiles.AUTO_CONFIG);
+        StringBuilder text = new StringBuilder();
+        ConfigText.lines(RawText.read(file)).stream()
+                .filter(line -> !ConfigText.nameIn(line).orElse("").startsWith("recovery_target"))
+                .forEach(line -> text.append(line.endsWith("\n") ? line : line + "\n"));
+        settings.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
+        on.writer().write(file, RawText.bytes(text.toString()));
+    }
+
+    private static Optional<Instant> lastCommit(SystemWal wal, Optional<Lineage> lineage, RecoveryEnd end)
+            throws IOException, OperationFailed, InterruptedException {
+        WalPosition position = end.position();
+        return RecoveryReport.lastCommit(
+                wal, lineage.orElseGet(() -> new Lineage(position.timeline(), List.of())), position.lsn());
+    }
+
+    private RecoveryResult result(RecoveryPlan plan, RecoveryEnd end, Optional<Instant> lastCommit, Optional<Loss> loss)
+            throws IOException {
+        List<String> warnings = Stream.of(
+                        plan.warnings().stream(),
+                        RecoveryReport.unlogged(files).stream(),
+                        RecoveryReport.prepared(files).stream())
+                .flatMap(each -> each)
+                .distinct()
+                .toList();
+        return new RecoveryResult(end.position(), lastCommit, loss, warnings);
+    }
+
+    /** A DROP DATABASE that is under way at the recovery point has done its work by then; one from before the backup was aborted. */
+    private void requireWholeDatabases(Optional<Instant> lastCommit, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        String dropped = server.ask(
+                        HALF_DROPPED + " AND age(xmax) <= age('" + server.firstTransaction() + "'::xid)", deadline)
+                .orElseThrow(() -> new OperationFailed("the databases of the restored data cannot be listed"));
+        if (!dropped.isEmpty()) {
+            throw new OperationFailed("the next commit after the target drops the database " + dropped
+                    + ", and PostgreSQL cannot stop between the two: "
+                    + lastCommit
+                            .map(time -> "--to '" + time
+                                    + "' stops before the last commit until then, and leaves that one out")
+                            .orElse("name the backup's label with --to, nothing was committed since"));
+        }
+    }
+
+    private void shutDown(Deadline deadline) throws OperationFailed, InterruptedException {
+        server.stop(deadline);
+        if (!server.programs(deadline).controlData(files.data(), deadline).isShutDownAsPrimary()) {
+            throw new OperationFailed("the restored data were not shut down in order");
+        }
+    }
+}

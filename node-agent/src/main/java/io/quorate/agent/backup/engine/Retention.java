@@ -1,0 +1,34 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.backup.model.StoredBackup;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * A retention policy for full backups, with the meaning of {@code repo1-retention-full}. Pure.
+ *
+ * @param amount a number of full backups, or of days
+ */
+record Retention(int amount, boolean isInDays) {
+    /**
+     * Returns how many full backups pgBackRest must keep so that the sound ones alone satisfy the policy. pgBackRest counts damaged backups
+     * like any other.
+     *
+     * @param backups oldest first
+     */
+    int fullBackupsToKeep(List<StoredBackup> backups, Instant now) {
+        List<StoredBackup> full = backups.stream().filter(StoredBackup::isFull).toList();
+        int sound = 0;
+        for (int i = full.size() - 1; i >= 0; i--) {
+            StoredBackup backup = full.get(i);
+            if (!backup.isDamaged()) {
+                sound++;
+                if (isInDays ? backup.end().isBefore(now.minus(Duration.ofDays(amount))) : sound >= amount) {
+                    return full.size() - i;
+                }
+            }
+        }
+        return Math.max(1, full.size());
+    }
+}

@@ -1,0 +1,358 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.ProcessWork;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.os.ServerProcesses;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.Staging;
+import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.agent.postgres.wal.WalSegments;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A server on restored data, for as long as they are looked at. Only PostgreSQL's own user reaches its socket. It has no archive, and nothing runs in
+ * it by itself: no subscriptions, no jobs of libraries.
+ */
+final class ScratchServer {
+    /** Recovery needs as much of each as the server had that wrote the WAL. */
+    private static final Map<String, String> OF_CONTROL = Map.of(
+            "max_connections", "max_connections setting",
+            "max_worker_processes", "max_worker_processes setting",
+            "max_wal_senders", "max_wal_senders setting",
+            "max_prepared_transactions", "max_prepared_xacts setting",
+            "max_locks_per_transaction", "max_locks_per_xact setting");
+
+    /**
+     * Recovery fails unless every replication origin fits, and each subscription has one. pg_control does not record that limit. It is
+     * max_replication_slots, and a parameter of its own from {@link #LIMITS_ORIGINS} on.
+     */
+    private static final String MOST_ORIGINS = "4096";
+
+    private static final int LIMITS_ORIGINS = 18;
+
+    /** From this release on. */
+    private static final int READS_AHEAD = 15;
+
+    /** For {@code pg_ctl -t}: a year. The deadline of the operation limits the wait instead. */
+    private static final String NO_TIMEOUT = "31536000";
+
+    private static final String SCRIPT_OUTPUT = "script.out";
+
+    private static final Duration TO_OPEN = Duration.ofMinutes(2);
+    private static final Duration TO_END = Duration.ofSeconds(30);
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    /** One of each may run at the same time. */
+    enum Use {
+        RESTORE(50433),
+        PROOF(50434);
+
+        private final int port;
+
+        Use(int port) {
+            this.port = port;
+        }
+    }
+
+    private final ServerContext on;
+    private final Path data;
+    private final Use use;
+    private final Path work;
+    private final ServerProcesses processes;
+    private final ProcessWork serverWork;
+    /** As the backup has it: pg_resetwal forgets some of it. */
+    private Optional<ControlData> first = Optional.empty();
+    /** Raw lines of the file that ALTER SYSTEM writes. */
+    private Optional<String> laidAside = Optional.empty();
+
+    private String maintenanceDatabase = UpstreamConfig.DATABASE;
+
+    ScratchServer(ServerContext on, Path data, Use use) {
+        this.on = on;
+        this.data = data;
+        this.use = use;
+        this.work = on.files().state().resolve(use.name().toLowerCase(Locale.ROOT));
+        this.processes = new DataDirectoryProcesses(data);
+        this.serverWork = new ProcessWork(processes::all);
+    }
+
+    /** Those of the release that the restored data have: the present data may have another, or be out of their place. */
+    PostgresPrograms programs(Deadline deadline) throws OperationFailed, InterruptedException {
+        int release = DataDirectoryLook.majorVersion(data)
+                .orElseThrow(() -> new OperationFailed("the restored data in " + data + " have no PG_VERSION"));
+        return on.programs().ofRelease(release, deadline);
+    }
+
+    /**
+     * Returns when it has replayed its WAL, and lets sessions begin. It has left recovery then: one that is held there keeps the locks of what was
+     * under way, and may never let a session begin.
+     *
+     * @param failure begins the message when it does not get there
+     */
+    void serve(WalSupply supply, String failure, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        PostgresPrograms programs = programs(deadline);
+        start(supply, deadline);
+        await(
+                failure,
+                whileWorking(deadline),
+                () -> programs.controlData(data, deadline).isInProduction());
+        await(failure, deadline.atMost(TO_OPEN), () -> findMaintenanceDatabase(deadline));
+    }
+
+    /** Tries the same databases as the agent's own sessions: postgres may have been dropped or may refuse connections. */
+    private boolean findMaintenanceDatabase(Deadline deadline) throws OperationFailed, InterruptedException {
+        for (String database : List.of(UpstreamConfig.DATABASE, on.settings().applicationDatabase(), "template1")) {
+            if (client("psql", List.of("-Xqc", "", "--dbname=" + database), line -> {}, deadline)
+                    .isSuccess()) {
+                maintenanceDatabase = database;
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns a database that accepts connections, after {@link #serve}. */
+    String maintenanceDatabase() {
+        return maintenanceDatabase;
+    }
+
+    private void start(WalSupply supply, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        PostgresPrograms programs = programs(deadline);
+        removeWork();
+        on.writer().makeDirectory(work);
+        on.writer().writeForThisRun(work.resolve("fetch-wal.sh"), supply.script(data, work, programs.directory()));
+        on.writer().writeForThisRun(work.resolve("hba.conf"), "local all all trust\n");
+        on.writer().writeForThisRun(work.resolve("postgresql.conf"), configuration(programs, deadline));
+        keepOnlyRecovery();
+        String options = "-c config_file="
+                + WalSupply.quoted(work.resolve("postgresql.conf").toString());
+        ProgramRun run = programs.run(
+                "pg_ctl",
+                List.of("start", "-D", data.toString(), "-w", "-t", NO_TIMEOUT, "-l", log().toString(), "-o", options),
+                whileWorking(deadline));
+        if (run.isTimedOut() || Files.notExists(log())) {
+            throw new OperationFailed("the restored data do not start: pg_ctl " + run.summary());
+        }
+    }
+
+    private String configuration(PostgresPrograms programs, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        ControlData control = first.isPresent() ? first.get() : programs.controlData(data, deadline);
+        first = Optional.of(control);
+        String script = WalSupply.quoted(work.resolve("fetch-wal.sh").toString());
+        Map<String, String> settings = new TreeMap<>();
+        settings.put("hba_file", work.resolve("hba.conf").toString());
+        settings.put("listen_addresses", "");
+        settings.put("unix_socket_directories", on.files().socketDirectory().toString());
+        settings.put("port", String.valueOf(use.port));
+        settings.put("restore_command", "/bin/sh " + script.replace("%", "%%") + " %f \"%p\"");
+        settings.put("hot_standby", "off");
+        settings.put("archive_mode", "off");
+        if (use == Use.RESTORE && DataDirectoryLook.majorVersion(data).orElse(0) >= READS_AHEAD) {
+            // It would ask for a segment behind its target, and that may be refused.
+            settings.put("recovery_prefetch", "off");
+        }
+        settings.put("autovacuum", "off");
+        settings.put("max_logical_replication_workers", "0");
+        boolean hasOwnLimit = DataDirectoryLook.majorVersion(data).orElse(0) >= LIMITS_ORIGINS;
+        settings.put(hasOwnLimit ? "max_active_replication_origins" : "max_replication_slots", MOST_ORIGINS);
+        settings.put("log_timezone", "UTC");
+        settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
+        // They may have been raised since the backup.
+        Optional<Path> living = Stream.concat(Stream.of(on.files().data()), Staging.displaced(on.files()).stream())
+                .filter(place -> DataDirectoryLook.majorVersion(place).equals(DataDirectoryLook.majorVersion(data)))
+                .findFirst();
+        ControlData present = living.isPresent() ? programs.controlData(living.get(), deadline) : control;
+        OF_CONTROL.forEach((name, field) -> Stream.of(control, present)
+                .flatMap(each -> Stream.ofNullable(each.fields().get(field)))
+                .max(Comparator.comparingInt(Integer::parseInt))
+                .ifPresent(most -> settings.put(name, most)));
+        StringBuilder text = new StringBuilder();
+        settings.forEach((name, value) -> text.append(ConfigText.setting(name, value)));
+        return text.toString();
+    }
+
+    /** What ALTER SYSTEM said in those days would win over everything here. It comes back when the server has ended. */
+    private void keepOnlyRecovery() throws IOException {
+        Path file = data.resolve(ServerFiles.AUTO_CONFIG);
+        StringBuilder target = new StringBuilder();
+        StringBuilder others = new StringBuilder();
+        for (String line : ConfigText.lines(RawText.read(file))) {
+            String name = ConfigText.nameIn(line).orElse("");
+            if (name.startsWith("recovery_target")) {
+                target.append(line);
+            } else if (!name.equals("archive_mode") && !name.equals("restore_command")) {
+                others.append(line);
+            }
+        }
+        if (laidAside.isEmpty()) {
+            laidAside = Optional.of(others.toString());
+        }
+        on.writer().write(file, RawText.bytes(target.toString()));
+    }
+
+    private void await(String failure, Deadline deadline, Deadline.Condition condition)
+            throws IOException, OperationFailed, InterruptedException {
+        deadline.await(
+                "for the restored data", POLL, () -> processes.postmaster().isEmpty() || condition.holds());
+        if (processes.postmaster().isEmpty()) {
+            throw new OperationFailed(failure + ": " + complaint());
+        }
+    }
+
+    /** The server is not a descendant of the programs that wait for it, so its work is measured separately. */
+    private Deadline whileWorking(Deadline deadline) {
+        return deadline.extendedBy(serverWork);
+    }
+
+    /** The last segment that its supply names has been replayed to its end. */
+    boolean hasReplayedAll() {
+        return WalSupply.isReplayed(work);
+    }
+
+    /** The number that the first transaction after the backup's beginning has got. */
+    String firstTransaction() {
+        String next = first.orElseThrow().fields().getOrDefault("Latest checkpoint's NextXID", "");
+        return next.substring(next.indexOf(':') + 1);
+    }
+
+    private String complaint() throws IOException {
+        Optional<String> refusal = WalSupply.refusal(work);
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        return lastInLog(Pattern.compile("(?:FATAL|PANIC): +(.*)")).orElse("its log does not say why")
+                + lastSegment()
+                        .map(name -> "; the last segment that it got is " + name)
+                        .orElse("");
+    }
+
+    /** That came from the archive. */
+    Optional<String> lastSegment() throws IOException {
+        return lastInLog(Pattern.compile("restored log file \"(" + WalSegments.NAME + ")\""));
+    }
+
+    /** The first group of the last match. */
+    Optional<String> lastInLog(Pattern wanted) throws IOException {
+        try (Stream<String> lines = Files.lines(log(), StandardCharsets.ISO_8859_1)) {
+            return lines.map(wanted::matcher)
+                    .filter(Matcher::find)
+                    .map(found -> RawText.readable(found.group(1)))
+                    .reduce((earlier, later) -> later);
+        }
+    }
+
+    private Path log() {
+        return work.resolve("postgresql.log");
+    }
+
+    /** One of PostgreSQL's programs for clients, as its superuser. */
+    ProgramRun client(String program, List<String> arguments, Consumer<String> reader, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        List<String> all = new ArrayList<>(List.of(
+                "--host=" + on.files().socketDirectory(),
+                "--port=" + use.port,
+                "--username=" + on.settings().superuser()));
+        all.addAll(arguments);
+        return programs(deadline).run(program, all, whileWorking(deadline), reader);
+    }
+
+    /** Returns the result of a query, or nothing if it fails. */
+    Optional<String> ask(String query, Deadline deadline) throws OperationFailed, InterruptedException {
+        try {
+            return script(maintenanceDatabase, query, line -> {}, deadline).isSuccess()
+                    ? Optional.of(scriptOutput())
+                    : Optional.empty();
+        } catch (IOException e) {
+            throw new OperationFailed("could not query the restored data", e);
+        }
+    }
+
+    /** Runs a psql script up to its first error. The reader gets the messages, which must not be mistaken for results: see {@link #scriptOutput}. */
+    ProgramRun script(String database, String script, Consumer<String> reader, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Path file = work.resolve("script.sql");
+        on.writer().writeForThisRun(file, script);
+        List<String> arguments = List.of(
+                "-AtXq",
+                "--echo-errors",
+                "--set=ON_ERROR_STOP=1",
+                "--set=VERBOSITY=verbose",
+                "--file=" + file,
+                "--output=" + work.resolve(SCRIPT_OUTPUT),
+                "--dbname=" + database);
+        return client("psql", arguments, reader, deadline);
+    }
+
+    /** Returns the query results of the last script. */
+    String scriptOutput() throws IOException {
+        return RawText.readable(Files.readAllBytes(work.resolve(SCRIPT_OUTPUT))).strip();
+    }
+
+    /** In order. */
+    void stop(Deadline deadline) throws OperationFailed, InterruptedException {
+        String unused = programs(deadline)
+                .output(
+                        "pg_ctl",
+                        List.of("stop", "-D", data.toString(), "-m", "fast", "-w", "-t", NO_TIMEOUT),
+                        whileWorking(deadline));
+    }
+
+    /** Ends it at once, also one that an earlier agent has started. The data are as if another server had used them. */
+    void end() throws IOException, InterruptedException {
+        try {
+            if (processes.postmaster().isPresent()) {
+                stopAtOnce(Deadline.in(TO_END));
+            }
+        } finally {
+            boolean unused = processes.endAll(TO_END);
+        }
+        if (laidAside.isPresent() && Files.isDirectory(data)) {
+            on.writer().write(data.resolve(ServerFiles.AUTO_CONFIG), RawText.bytes(laidAside.get()));
+            on.writer().delete(data.resolve("postmaster.opts"));
+        }
+        removeWork();
+    }
+
+    /** Unlike a kill it leaves no shared memory behind. */
+    private void stopAtOnce(Deadline deadline) throws IOException, InterruptedException {
+        try {
+            ProgramRun unused = programs(deadline)
+                    .run("pg_ctl", List.of("stop", "-D", data.toString(), "-m", "immediate", "-w"), deadline);
+        } catch (OperationFailed e) {
+            throw new IOException("the server on " + data + " cannot be stopped: " + e.getMessage(), e);
+        }
+    }
+
+    private void removeWork() throws IOException {
+        if (Files.exists(work)) {
+            FileTree.remove(work);
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ControlData;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.NotBegun;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.consensus.model.Lsn;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Refuses a verification that could succeed although the cluster's current data cannot be restored. */
+public final class VerificationPreconditions {
+    /** PostgreSQL's archiver pauses for a minute after repeated failures. */
+    private static final Duration ARCHIVER_STALL = Duration.ofSeconds(75);
+
+    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration CONNECT = Duration.ofSeconds(10);
+    private static final String POSITION =
+            "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END";
+
+    private final ServerContext on;
+    private final PgBackRest tool;
+
+    public VerificationPreconditions(ServerContext on, BackupPlan plan) {
+        this.on = on;
+        this.tool = new PgBackRest(on, plan);
+    }
+
+    /**
+     * Checks that the newest backup belongs to this node's database system and has no permanent damage, and waits until the archive has every segment that
+     * this node's server had completed at the start.
+     *
+     * @param limit shortens the wait for an archive that does not advance
+     */
+    public void require(Consumer<String> phases, Duration limit, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        ControlData control = on.programs().controlData(on.files().data(), deadline);
+        BackupInfo info = tool.infoWithFileCheck(deadline);
+        StoredBackup newest = info.newest()
+                .filter(backup -> backup.system() == control.systemIdentifier())
+                .orElseThrow(
+                        () -> new NotBegun(
+                                "this node sees no backup in the repository for the current data: there is none yet, or the nodes do not share the repository"));
+        if (info.damage(newest.label())
+                .filter(damage -> !damage.isClearedByVerification())
+                .isPresent()) {
+            throw new NotBegun("backup " + RepositoryInspection.describe(tool, info, newest, deadline));
+        }
+        Lsn position = position(control, deadline);
+        long segmentBytes = control.walSegmentBytes();
+        Duration stall = limit.compareTo(ARCHIVER_STALL) < 0 ? limit : ARCHIVER_STALL;
+        Deadline patience = Deadline.in(stall);
+        Optional<String> last = info.lastSegment();
+        while (!reaches(last, position, segmentBytes)) {
+            if (patience.hasPassed()) {
+                throw new NotBegun("the archive ends with " + last.orElse("no segment")
+                        + ", but the server's WAL is at " + position
+                        + ", so recent transactions cannot be restored. Check archive_command on the primary");
+            }
+            phases.accept("waiting for the archive to reach " + position);
+            Thread.sleep(POLL.toMillis());
+            Optional<String> next = tool.info(Deadline.in(ARCHIVER_STALL)).lastSegment();
+            patience = next.equals(last) ? patience : Deadline.in(stall);
+            last = next;
+        }
+    }
+
+    /** Returns whether the position lies at most in the segment that follows the last archived one. */
+    private static boolean reaches(Optional<String> last, Lsn position, long segmentBytes) {
+        return last.filter(name ->
+                        new Lsn(WalSegments.start(name, segmentBytes).value() + 2 * segmentBytes).isAfter(position))
+                .isPresent();
+    }
+
+    private Lsn position(ControlData control, Deadline deadline) throws NotBegun {
+        if (on.processes().postmaster().isEmpty()) {
+            return control.checkpoint().lsn();
+        }
+        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+            return Lsn.parse(session.text(POSITION));
+        } catch (SQLException e) {
+            throw new NotBegun("could not read the WAL position of this node's server: " + e.getMessage());
+        }
+    }
+}

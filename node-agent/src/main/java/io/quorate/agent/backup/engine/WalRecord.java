@@ -1,0 +1,163 @@
+package io.quorate.agent.backup.engine;
+
+import io.quorate.consensus.model.Lsn;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.stream.IntStream;
+
+/**
+ * A WAL record, decoded as far as recovery targets need it. The layouts are those of the transaction and WAL resource managers in
+ * PostgreSQL 13 to 18.
+ *
+ * @param end where the next record can start
+ * @param headerXid the transaction that wrote it
+ * @param data the main data; empty for {@link Kind#OTHER}
+ * @param pageMagic identifies the version of the WAL format
+ */
+record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuffer data, int pageMagic) {
+    private static final Instant POSTGRES_EPOCH = Instant.parse("2000-01-01T00:00:00Z");
+    private static final int MAGIC_OF_17 = 0xD116;
+
+    private static final int HAS_INFO = 0x80;
+    private static final int HAS_DATABASE = 1;
+    private static final int HAS_SUBTRANSACTIONS = 1 << 1;
+    private static final int HAS_RELATIONS = 1 << 2;
+    private static final int HAS_INVALIDATIONS = 1 << 3;
+    private static final int HAS_TWO_PHASE = 1 << 4;
+    private static final int HAS_DROPPED_STATISTICS = 1 << 8;
+
+    enum Kind {
+        COMMIT,
+        ABORT,
+        RESTORE_POINT,
+        SHUTDOWN_CHECKPOINT,
+        ONLINE_CHECKPOINT,
+        /** Starts the timeline of a promoted standby. A recovery from a backup starts its timeline with a shutdown checkpoint. */
+        END_OF_RECOVERY,
+        SWITCH,
+        OTHER;
+
+        static Kind of(int resourceManager, int info) {
+            if (resourceManager == 0) {
+                return switch (info & 0xF0) {
+                    case 0x00 -> SHUTDOWN_CHECKPOINT;
+                    case 0x10 -> ONLINE_CHECKPOINT;
+                    case 0x40 -> SWITCH;
+                    case 0x70 -> RESTORE_POINT;
+                    case 0x90 -> END_OF_RECOVERY;
+                    default -> OTHER;
+                };
+            }
+            return switch (resourceManager == 1 ? info & 0x70 : -1) {
+                case 0x00, 0x30 -> COMMIT;
+                case 0x20, 0x40 -> ABORT;
+                default -> OTHER;
+            };
+        }
+    }
+
+    /** Skips the headers in front of the main data. The decoded kinds of record have no block references. */
+    static ByteBuffer mainData(byte[] body) {
+        int at = 0;
+        while (at < body.length) {
+            int id = Byte.toUnsignedInt(body[at]);
+            at += switch (id) {
+                case 255 -> 2;
+                case 253 -> 3;
+                default -> 5;
+            };
+            if (id >= 254) {
+                break;
+            }
+        }
+        int start = Math.min(at, body.length);
+        return ByteBuffer.wrap(body, start, body.length - start).slice().order(ByteOrder.nativeOrder());
+    }
+
+    boolean isCommit() {
+        return kind == Kind.COMMIT;
+    }
+
+    /** Checks whether recovery can stop here for a target time. */
+    boolean endsTransaction() {
+        return kind == Kind.COMMIT || kind == Kind.ABORT;
+    }
+
+    boolean isCheckpoint() {
+        return kind == Kind.SHUTDOWN_CHECKPOINT || kind == Kind.ONLINE_CHECKPOINT;
+    }
+
+    boolean hasTime() {
+        return kind != Kind.SWITCH && kind != Kind.OTHER;
+    }
+
+    /** Returns when it was written. A checkpoint has only whole seconds. */
+    Instant time() {
+        return isCheckpoint()
+                ? Instant.ofEpochSecond(data.getLong(64))
+                : POSTGRES_EPOCH.plus(data.getLong(0), ChronoUnit.MICROS);
+    }
+
+    /** Checks whether this is the checkpoint with which a recovery from a backup has started a timeline. */
+    boolean endsRestore() {
+        return kind == Kind.SHUTDOWN_CHECKPOINT && data.getInt(8) != data.getInt(12);
+    }
+
+    boolean startsTimeline() {
+        return kind == Kind.END_OF_RECOVERY || endsRestore();
+    }
+
+    /** Returns the timeline that was replayed last, if the record {@link #startsTimeline}. */
+    long previousTimeline() {
+        return Integer.toUnsignedLong(data.getInt(12));
+    }
+
+    /** Returns the next transaction ID of a checkpoint, with its epoch. */
+    long nextTransaction() {
+        return data.getLong(24);
+    }
+
+    /** Returns the name of a restore point. */
+    String name() {
+        byte[] name = new byte[64];
+        data.get(8, name);
+        int length = 0;
+        while (length < name.length && name[length] != 0) {
+            length++;
+        }
+        return new String(name, 0, length, StandardCharsets.UTF_8);
+    }
+
+    /** Returns the transaction that ends here. For a prepared transaction, that is not the one that wrote the record. */
+    int transaction() {
+        if (!has(HAS_TWO_PHASE)) {
+            return headerXid;
+        }
+        int at = subtransactionsAt();
+        at = skip(at, HAS_SUBTRANSACTIONS, 4);
+        at = skip(at, HAS_RELATIONS, 12);
+        at = skip(at, HAS_DROPPED_STATISTICS, pageMagic > MAGIC_OF_17 ? 16 : 12);
+        return data.getInt(skip(at, HAS_INVALIDATIONS, 16));
+    }
+
+    boolean hasSubtransaction(int xid) {
+        int at = subtransactionsAt();
+        return has(HAS_SUBTRANSACTIONS)
+                && IntStream.rangeClosed(1, data.getInt(at)).anyMatch(index -> data.getInt(at + 4 * index) == xid);
+    }
+
+    private int subtransactionsAt() {
+        return has(HAS_DATABASE) ? 20 : 12;
+    }
+
+    private int skip(int at, int flag, int elementBytes) {
+        return has(flag) ? at + 4 + data.getInt(at) * elementBytes : at;
+    }
+
+    private boolean has(int flag) {
+        return (info & HAS_INFO) != 0 && (data.getInt(8) & flag) != 0;
+    }
+}

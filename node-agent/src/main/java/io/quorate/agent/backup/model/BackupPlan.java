@@ -1,0 +1,195 @@
+package io.quorate.agent.backup.model;
+
+import io.quorate.agent.backup.schedule.Timetable;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * How backups of the cluster are made. It stands among the settings of all nodes, in names that PostgreSQL leaves alone, so that it survives what they
+ * do.
+ *
+ * @param stanza pgBackRest's name for the cluster
+ * @param repository directory that all nodes reach; empty where pgBackRest's own file says where the repository is
+ * @param config pgBackRest's own file on each node; empty for its usual one
+ * @param full when to make a full backup
+ * @param incremental when to make one of what has changed since the last
+ * @param proof when to prove the newest one
+ * @param keep how many full ones, with those that build on them; empty where nobody has said it
+ * @param isFromStandby pgBackRest's own file names the other nodes, and one of them is to be copied
+ */
+public record BackupPlan(
+        String stanza,
+        Optional<String> repository,
+        Optional<String> config,
+        Optional<Timetable> full,
+        Optional<Timetable> incremental,
+        Optional<Timetable> proof,
+        Optional<Integer> keep,
+        boolean isFromStandby) {
+    public static final String PREFIX = "backup.";
+    public static final String INCREMENTAL = "incr";
+
+    private static final String STANZA = PREFIX + "stanza";
+    private static final String REPOSITORY = PREFIX + "repository";
+    private static final String FULL = PREFIX + "full";
+    private static final String INCREMENTALS = PREFIX + "incremental";
+    private static final String PROOF = PREFIX + "proof";
+    private static final String KEEP = PREFIX + "keep";
+    private static final String CONFIG = PREFIX + "config";
+    private static final String FROM_STANDBY = PREFIX + "from_standby";
+    private static final List<String> NAMES =
+            List.of(STANZA, REPOSITORY, CONFIG, FULL, INCREMENTALS, PROOF, KEEP, FROM_STANDBY);
+
+    private static final int USUAL_KEEP = 2;
+
+    /**
+     * Empty when no backups are wanted.
+     *
+     * @param parameters of the settings of all nodes
+     * @throws IllegalArgumentException with all that is wrong, for people
+     */
+    public static Optional<BackupPlan> of(Map<String, String> parameters) {
+        List<String> mistakes = mistakes(parameters);
+        if (!mistakes.isEmpty()) {
+            throw new IllegalArgumentException(String.join("; ", mistakes));
+        }
+        return Optional.ofNullable(parameters.get(STANZA))
+                .map(stanza -> new BackupPlan(
+                        stanza,
+                        Optional.ofNullable(parameters.get(REPOSITORY)),
+                        Optional.ofNullable(parameters.get(CONFIG)),
+                        time(parameters, FULL),
+                        time(parameters, INCREMENTALS),
+                        time(parameters, PROOF),
+                        Optional.ofNullable(parameters.get(KEEP)).map(Integer::valueOf),
+                        "on".equals(parameters.get(FROM_STANDBY))));
+    }
+
+    private static Optional<Timetable> time(Map<String, String> parameters, String name) {
+        return Optional.ofNullable(parameters.get(name)).map(Timetable::parse);
+    }
+
+    /** What is wrong with the plan in these settings, as sentences. */
+    public static List<String> mistakes(Map<String, String> parameters) {
+        List<String> found = new ArrayList<>();
+        parameters.keySet().stream()
+                .filter(name -> name.startsWith(PREFIX))
+                .filter(Predicate.not(NAMES::contains))
+                .forEach(name -> found.add(name + " is no setting of backups: expected one of " + NAMES));
+        check(parameters, STANZA, "[A-Za-z0-9][A-Za-z0-9_.-]{0,63}", "letters, digits, '.', '-' and '_'", found);
+        check(parameters, REPOSITORY, "/.*", "an absolute path", found);
+        check(parameters, CONFIG, "/.*", "an absolute path", found);
+        check(parameters, FROM_STANDBY, "on|off", "on or off", found);
+        check(parameters, KEEP, "[1-9][0-9]{0,3}", "a number from 1 to 9999", found);
+        for (String name : List.of(FULL, INCREMENTALS, PROOF)) {
+            try {
+                Optional<Timetable> unused = time(parameters, name);
+            } catch (IllegalArgumentException wrong) {
+                found.add(name + ": " + wrong.getMessage());
+            }
+        }
+        if (!parameters.containsKey(STANZA) && parameters.keySet().stream().anyMatch(NAMES::contains)) {
+            found.add(STANZA + " is missing: without it there are no backups ('clusterctl backup setup' sets all)");
+        }
+        return found;
+    }
+
+    private static void check(
+            Map<String, String> parameters, String name, String form, String expected, List<String> found) {
+        String value = parameters.get(name);
+        if (value != null && !value.matches(form)) {
+            found.add(name + " is '" + value + "': expected " + expected);
+        }
+    }
+
+    /**
+     * The type of the backup that is due; empty for none. There is always to be one that can be restored.
+     *
+     * @param present those of the cluster's present database system
+     */
+    public Optional<String> due(List<StoredBackup> present, Instant now, ZoneId zone) {
+        Function<Predicate<StoredBackup>, Optional<Instant>> last = wanted ->
+                present.stream().filter(wanted).map(StoredBackup::start).max(Comparator.naturalOrder());
+        Optional<Instant> lastFull = last.apply(StoredBackup::isFull);
+        if (lastFull.isEmpty() || isDue(full, lastFull.get(), now, zone)) {
+            return Optional.of(StoredBackup.FULL);
+        }
+        Instant lastAny = last.apply(any -> true).orElseThrow();
+        return isDue(incremental, lastAny, now, zone) ? Optional.of(INCREMENTAL) : Optional.empty();
+    }
+
+    private static boolean isDue(Optional<Timetable> times, Instant last, Instant now, ZoneId zone) {
+        return times.flatMap(each -> each.lastUntil(now, zone))
+                .filter(last::isBefore)
+                .isPresent();
+    }
+
+    /** Whether these settings name the same stanza in the same repository. */
+    public boolean isKeptAsIn(Map<String, String> parameters) {
+        return stanza.equals(parameters.get(STANZA))
+                && repository.equals(Optional.ofNullable(parameters.get(REPOSITORY)))
+                && config.equals(Optional.ofNullable(parameters.get(CONFIG)));
+    }
+
+    /** Identifies the stanza and its repository among the nodes, without disclosing a path. */
+    public String stanzaId() {
+        String location = repository
+                .map(directory -> directory.replaceAll("/+", "/").replaceFirst("/$", ""))
+                .orElse("config " + config.orElse(""));
+        return UUID.nameUUIDFromBytes((stanza + " " + location).getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
+
+    /** Returns whether the other plan may name the same stanza. A configuration file can point to any directory. */
+    public boolean mayShareStanzaWith(BackupPlan other) {
+        return stanza.equals(other.stanza)
+                && (repository.isEmpty()
+                        || other.repository.isEmpty()
+                        || stanzaId().equals(other.stanzaId()));
+    }
+
+    /** What every call of pgBackRest is given, to find the backups. */
+    public List<String> whereabouts() {
+        List<String> options = new ArrayList<>(List.of("--stanza=" + stanza));
+        config.ifPresent(file -> options.add("--config=" + file));
+        repository.ifPresent(directory -> options.add("--repo1-path=" + directory));
+        return options;
+    }
+
+    /**
+     * How many full backups stay; empty where that is left to pgBackRest's own file. Backups of before Quorate go only when somebody says so.
+     *
+     * @param areAllOwn Quorate has made all that the repository has
+     */
+    public Optional<Integer> kept(boolean areAllOwn) {
+        boolean isOurs = areAllOwn && repository.isPresent() && config.isEmpty();
+        return keep.or(() -> isOurs ? Optional.of(USUAL_KEEP) : Optional.empty());
+    }
+
+    /**
+     * Returns whether old backups may expire. An operator who searches for the right time restores more than once, and each restore is followed by
+     * a full backup. The backups of earlier data therefore stay until the current data have enough sound backups of their own.
+     *
+     * @param all the backups in the repository, including the one that was just made
+     */
+    public boolean mayExpire(List<StoredBackup> all) {
+        long own = all.stream()
+                .filter(backup -> backup.isFull() && !backup.isFormer() && !backup.isDamaged())
+                .count();
+        return all.stream().noneMatch(StoredBackup::isFormer) || own >= Math.max(USUAL_KEEP, keep.orElse(0));
+    }
+
+    /** Whether a proof is due. */
+    public boolean isProofDue(Optional<Instant> last, Instant now, ZoneId zone) {
+        return proof.isPresent() && isDue(proof, last.orElse(Instant.EPOCH), now, zone);
+    }
+}

@@ -1,0 +1,125 @@
+package io.quorate.agent.backup.model;
+
+import io.quorate.agent.backup.schedule.Timetable;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.temporal.IsoFields;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * A file for each database, again and again, for people who want one beside the backups. It stands among the settings of all nodes as they do.
+ *
+ * @param directory that all nodes reach
+ * @param times when to dump all databases
+ * @param daily of how many last days one dump is kept
+ * @param weekly the same of weeks
+ * @param monthly the same of months
+ */
+public record DumpPlan(String directory, Timetable times, int daily, int weekly, int monthly) {
+    public static final String PREFIX = "dump.";
+
+    public static final String DIRECTORY = PREFIX + "directory";
+    /** A large dump takes hours. */
+    private static final Duration GRACE = Duration.ofHours(6);
+
+    private static final String TIMES = PREFIX + "times";
+    private static final String DAILY = PREFIX + "keep_daily";
+    private static final String WEEKLY = PREFIX + "keep_weekly";
+    private static final String MONTHLY = PREFIX + "keep_monthly";
+    private static final Map<String, String> USUAL = Map.of(TIMES, "0 2 * * *", DAILY, "7", WEEKLY, "4", MONTHLY, "12");
+
+    /**
+     * Empty when no dumps are wanted.
+     *
+     * @param parameters of the settings of all nodes
+     * @throws IllegalArgumentException with all that is wrong, for people
+     */
+    public static Optional<DumpPlan> of(Map<String, String> parameters) {
+        List<String> mistakes = mistakes(parameters);
+        if (!mistakes.isEmpty()) {
+            throw new IllegalArgumentException(String.join("; ", mistakes));
+        }
+        return Optional.ofNullable(parameters.get(DIRECTORY))
+                .map(directory -> new DumpPlan(
+                        directory,
+                        Timetable.parse(value(parameters, TIMES)),
+                        Integer.parseInt(value(parameters, DAILY)),
+                        Integer.parseInt(value(parameters, WEEKLY)),
+                        Integer.parseInt(value(parameters, MONTHLY))));
+    }
+
+    private static String value(Map<String, String> parameters, String name) {
+        return parameters.getOrDefault(name, USUAL.getOrDefault(name, ""));
+    }
+
+    /** What is wrong with the plan in these settings, as sentences. */
+    public static List<String> mistakes(Map<String, String> parameters) {
+        List<String> found = new ArrayList<>();
+        parameters.keySet().stream()
+                .filter(name -> name.startsWith(PREFIX))
+                .filter(name -> !name.equals(DIRECTORY) && !USUAL.containsKey(name))
+                .forEach(name -> found.add(name + " is no setting of dumps: expected " + DIRECTORY + " or one of "
+                        + USUAL.keySet().stream().sorted().toList()));
+        String directory = parameters.getOrDefault(DIRECTORY, "/");
+        if (!directory.startsWith("/")) {
+            found.add(DIRECTORY + " is '" + directory + "': expected an absolute path");
+        }
+        for (String name : List.of(DAILY, WEEKLY, MONTHLY)) {
+            if (!value(parameters, name).matches("[0-9]{1,4}")) {
+                found.add(name + " is '" + value(parameters, name) + "': expected a number from 0 to 9999");
+            }
+        }
+        try {
+            Timetable unused = Timetable.parse(value(parameters, TIMES));
+        } catch (IllegalArgumentException wrong) {
+            found.add(TIMES + ": " + wrong.getMessage());
+        }
+        return found;
+    }
+
+    /** @param last when the newest one was begun; the first one is due at once */
+    public boolean isDue(Optional<Instant> last, Instant now, ZoneId zone) {
+        return last.isEmpty()
+                || times.lastUntil(now, zone).filter(last.get()::isBefore).isPresent();
+    }
+
+    /** @param watchedSince since when a dump has been due if none is known */
+    public boolean isOverdue(Optional<Instant> last, Instant watchedSince, Instant now, ZoneId zone) {
+        return last.isPresent()
+                ? isDue(last, now.minus(GRACE), zone)
+                : watchedSince.plus(GRACE).isBefore(now);
+    }
+
+    /** Those that may go. The last one stays, however old it is. */
+    public List<LocalDateTime> surplus(List<LocalDateTime> dumps) {
+        List<LocalDateTime> newestFirst =
+                dumps.stream().sorted(Comparator.reverseOrder()).toList();
+        Set<LocalDateTime> kept = new HashSet<>(newestFirst.subList(0, Math.min(1, newestFirst.size())));
+        kept.addAll(firstOfEach(newestFirst, LocalDateTime::toLocalDate, daily));
+        kept.addAll(firstOfEach(
+                newestFirst,
+                time -> time.get(IsoFields.WEEK_BASED_YEAR) + "-" + time.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR),
+                weekly));
+        kept.addAll(firstOfEach(newestFirst, YearMonth::from, monthly));
+        return dumps.stream().filter(Predicate.not(kept::contains)).toList();
+    }
+
+    private static List<LocalDateTime> firstOfEach(
+            List<LocalDateTime> dumps, Function<LocalDateTime, Object> span, int count) {
+        Set<Object> spans = new HashSet<>();
+        return dumps.stream()
+                .filter(time -> spans.size() < count && spans.add(span.apply(time)))
+                .toList();
+    }
+}

@@ -1,0 +1,12 @@
+package io.quorate.agent.backup.model;
+
+import java.time.Instant;
+
+/**
+ * A verification that failed and that no successful one has followed yet.
+ *
+ * @param node the name of the node that ran it
+ * @param system the identifier of the cluster's database system at that time, unsigned
+ * @param suspendsExpiry a backup that counts as sound may not be restorable, so older backups must not expire
+ */
+public record FailedVerification(String node, long system, Instant at, boolean suspendsExpiry, String reason) {}

@@ -1,0 +1,96 @@
+package io.quorate.agent.backup.restore;
+
+import io.quorate.agent.backup.engine.RestoredData;
+import io.quorate.agent.backup.model.RecoveryPlan;
+import io.quorate.agent.backup.model.RecoveryResult;
+import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StanzaMissing;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.FileTree;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.ServerAccount;
+import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Puts a backup into the place of this node's data before there are any. They become those of an ordinary server, which a founding can adopt. */
+public final class FreshRestore {
+    private static final Duration LONGEST_STALL = Duration.ofHours(2);
+    private static final Duration TO_END = Duration.ofSeconds(10);
+
+    private final ServerContext on;
+    private final RestorePoint point;
+
+    public FreshRestore(ServerConfig settings, ServerAccount account, RestorePoint point) {
+        this.on = ServerContext.of(settings, account, new DataDirectoryProcesses(settings.data()));
+        this.point = point;
+    }
+
+    /** Returns what was done, for people. An attempt that was broken off is made again from its beginning. */
+    public ActionResult<List<String>> run(Consumer<String> phases) throws InterruptedException {
+        try {
+            return ActionResult.done(restore(phases, Deadline.afterIdleProgram(LONGEST_STALL)));
+        } catch (OperationFailed e) {
+            return ActionResult.failed("restore: " + e.getMessage());
+        } catch (StanzaMissing e) {
+            return ActionResult.failed("restore: stanza \"" + point.plan().stanza() + "\" does not exist in "
+                    + point.plan().repository().orElse("the repository")
+                    + ". Mount the repository, and name it with --repository and the old cluster with --stanza");
+        } catch (IOException e) {
+            return ActionResult.failed("restore: " + e);
+        }
+    }
+
+    private List<String> restore(Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Path data = on.files().data();
+        if (!DataDirectoryLook.isEmpty(data)) {
+            throw new OperationFailed("there are data in " + data + ": move them aside first");
+        }
+        Path place = on.files().beside(".restoring");
+        if (Files.exists(place)) {
+            boolean unused = new DataDirectoryProcesses(place).endAll(TO_END);
+            FileTree.remove(place);
+        }
+        on.writer().makeDirectory(on.files().state());
+        on.writer().makeDirectory(on.files().logDirectory());
+        on.writer().makeDirectory(on.files().socketDirectory());
+        RestoredData restored = new RestoredData(on, point, place);
+        RecoveryPlan plan = restored.plan(system -> Optional.empty(), List.of(), phases, deadline);
+        StoredBackup source = plan.backup();
+        phases.accept("begins with the backup " + source.label() + ", which ended at " + source.end()
+                + plan.lineage()
+                        .map(lineage -> ", and follows timeline " + lineage.timeline())
+                        .orElse(""));
+        plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
+        restored.fetch(source, List.of(), phases, deadline);
+        phases.accept("replaying WAL up to " + point);
+        RecoveryResult result = restored.recover(plan, new RetainedDirectories(on.files()).haveTablespaces(), deadline);
+        on.writer().rename(place, data);
+        List<String> report = new ArrayList<>();
+        report.add("restored " + point + " into " + data + ": start the agent, and found the cluster on it");
+        report.add(result.summary());
+        if (point.isLatest()) {
+            report.add("the archive ends there: commits that the old cluster had not archived are lost");
+        }
+        result.warnings().forEach(warning -> report.add("warning: " + warning));
+        if (source.isFormer()) {
+            report.add(
+                    "the stanza has gone on with other data since, and takes no WAL of these: give the new cluster another one"
+                            + " with 'clusterctl backup setup --stanza NAME'");
+        }
+        return report;
+    }
+}

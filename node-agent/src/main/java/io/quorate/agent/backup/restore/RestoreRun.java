@@ -1,0 +1,203 @@
+package io.quorate.agent.backup.restore;
+
+import io.quorate.agent.backup.engine.PgBackRest;
+import io.quorate.agent.backup.engine.RestoredData;
+import io.quorate.agent.backup.model.RecoveryPlan;
+import io.quorate.agent.backup.model.RecoveryTarget;
+import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.Staging;
+import io.quorate.agent.postgres.rejoin.CloneRoom;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import io.quorate.agent.postgres.rejoin.WalWords;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.upgrade.check.FormerConfiguration;
+import io.quorate.agent.upgrade.check.UpgradeCheck;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.staging.UpgradePlaces;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Performs the steps of a restore on the primary: plans it and copies the backup while the server runs, and recovers it while it is down. */
+public final class RestoreRun {
+    private static final Duration QUERIES = Duration.ofSeconds(30);
+    private static final String AT_WRAPAROUND_LIMIT = "54000";
+
+    private final ServerContext on;
+    private final RestorePoint point;
+    private final UpgradePlaces places;
+    private final ServerFiles old;
+    private final ServerFiles fresh;
+    private final RestoredData restored;
+
+    public RestoreRun(ServerContext on, RestorePoint point) {
+        this.on = on;
+        this.point = point;
+        this.places = new UpgradePlaces(on, Staging.RESTORE);
+        this.old = at(Staging.RESTORE.outgoing(on.files()));
+        this.fresh = at(Staging.RESTORE.incoming(on.files()));
+        this.restored = new RestoredData(on, point, fresh.data());
+    }
+
+    private ServerFiles at(Path data) {
+        return new ServerFiles(data, on.files().state());
+    }
+
+    /** Chooses the backup and the timeline, and copies the backup unless this is a trial. */
+    public Findings prepare(boolean isTrial, Consumer<String> phases, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        UpgradePlaces.clear(on);
+        List<String> subscriptions = prepareServer(deadline);
+        List<Long> retained = new ArrayList<>();
+        for (Path data : new RetainedDirectories(on.files()).moved()) {
+            DataDirectoryLook.systemIdentifier(at(data)).ifPresent(retained::add);
+        }
+        RecoveryPlan plan = restored.plan(system -> dataOf(system, on.files()), retained, phases, deadline);
+        StoredBackup source = plan.backup();
+        CloneRoom room = new CloneRoom();
+        room.add(fresh.data(), source.databaseBytes());
+        room.add(on.settings().reserved());
+        Optional<String> shortage = room.shortage();
+        if (shortage.isPresent()) {
+            return Findings.of(
+                    List.of("there is no room for the restored data beside the present ones: " + shortage.get()));
+        }
+        Optional<Path> copy = new RetainedDirectories(on.files()).copyOf(source.system());
+        List<String> obstacles = copy.isPresent() ? versionObstacles(copy.get(), deadline) : List.of();
+        if (!obstacles.isEmpty()) {
+            return Findings.of(obstacles);
+        }
+        phases.accept("begins with the backup " + source.label() + " (" + WalWords.size(source.databaseBytes())
+                + "), which ended at " + source.end()
+                + plan.lineage()
+                        .map(lineage -> ", and follows timeline " + lineage.timeline())
+                        .orElse(""));
+        phases.accept(expectedLoss(plan));
+        if (!keepsEverything(plan)) {
+            plan = plan.withWarnings(subscriptions);
+        }
+        // Earlier clients print only phases before they ask for confirmation.
+        plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
+        obstacles = isTrial ? List.of() : fetch(source, phases, deadline);
+        return obstacles.isEmpty() ? Findings.of(plan) : Findings.of(obstacles);
+    }
+
+    /** Checks that the major version of these data starts with the present configuration. Otherwise no primary would be left to undo the restore. */
+    private List<String> versionObstacles(Path data, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Optional<Integer> version = DataDirectoryLook.majorVersion(data);
+        return version.isEmpty()
+                ? List.of()
+                : UpgradeCheck.versionObstacles(on, version.get(), on.files().data(), deadline);
+    }
+
+    /** Makes the target findable in the WAL, and returns a warning for each subscription. */
+    private List<String> prepareServer(Deadline deadline) throws SQLException {
+        try (ServerSession session = on.sessions().open(deadline.atMost(QUERIES))) {
+            if (point.time().isPresent()) {
+                commitAfterTarget(session);
+            } else if (!point.isLatest() && !(point.target() instanceof RecoveryTarget.BackupEnd)) {
+                // A restore point or an asynchronous commit may still be in the WAL buffers.
+                String unused = session.text("SELECT pg_switch_wal()");
+            }
+            return session.rows("SELECT DISTINCT quote_ident(subname) FROM pg_subscription ORDER BY 1").stream()
+                    .map(row -> "the publisher of subscription " + row.get(0).orElseThrow()
+                            + " will not send again the changes that followed the target: afterwards drop the"
+                            + " subscription, truncate its tables and create it again")
+                    .toList();
+        }
+    }
+
+    /** Recovery recognizes its target time by a later commit. A server at the wraparound limit has to do with the commits that it has. */
+    private static void commitAfterTarget(ServerSession session) throws SQLException {
+        try {
+            String unused = session.text("SELECT txid_current()");
+        } catch (SQLException e) {
+            if (!AT_WRAPAROUND_LIMIT.equals(e.getSQLState())) {
+                throw e;
+            }
+        }
+    }
+
+    private boolean keepsEverything(RecoveryPlan plan) throws IOException {
+        return point.isLatest()
+                && DataDirectoryLook.systemIdentifier(on.files())
+                        .equals(Optional.of(plan.backup().system()))
+                && point.timeline()
+                        .map(on.history()
+                                .newest()
+                                .orElseGet(TimelineHistory::first)
+                                .timeline()::equals)
+                        .orElse(true);
+    }
+
+    private String expectedLoss(RecoveryPlan plan) throws IOException {
+        if (keepsEverything(plan)) {
+            return "clients lose nothing that this node has logged";
+        }
+        String more = ", and all that they commit until the backup is copied: stop them now if that matters";
+        if (point.isLatest() || plan.stop().isPresent()) {
+            return "clients lose what was committed since " + point + more;
+        }
+        Instant since =
+                point.time().map(OffsetDateTime::toInstant).orElse(plan.backup().end());
+        Duration span = Duration.between(since, Instant.now());
+        return "clients lose what was committed since " + since + ": the last "
+                + (span.toMinutes() < 2 ? span.toSeconds() + " s" : span.toMinutes() + " min") + " so far" + more;
+    }
+
+    /** Copies the backup and returns the obstacles that only the copy reveals. It is removed again if there are any. */
+    private List<String> fetch(StoredBackup source, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        boolean isUsable = false;
+        try {
+            List<String> elsewhere =
+                    new RestoredPlaces(on).arguments(new PgBackRest(on, point.plan()).tablespaces(source, deadline));
+            restored.fetch(source, elsewhere, phases, deadline);
+            List<String> obstacles = versionObstacles(fresh.data(), deadline);
+            isUsable = obstacles.isEmpty();
+            return obstacles;
+        } finally {
+            if (!isUsable) {
+                places.discardNew();
+            }
+        }
+    }
+
+    /** Recovers the copy. It gets the present configuration: that of the backup may be older than what the cluster relies on. */
+    public RestoredData.Recovered recover(RecoveryPlan plan, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        places.begin(DataDirectoryLook.majorVersion(fresh.data()));
+        places.moveOld();
+        RestoredData.Recovered recovered = restored.recoverAsNew(
+                plan,
+                dataOf(plan.backup().system(), old),
+                old,
+                new RetainedDirectories(on.files()).haveTablespaces(),
+                deadline);
+        new RestoredPlaces(on).moveWal(old, fresh);
+        new FormerConfiguration(on.writer()).copy(old.data(), fresh.data());
+        return recovered;
+    }
+
+    /** Returns the data of a database system: the present ones, or those that an earlier restore has retained. */
+    private Optional<ServerFiles> dataOf(long system, ServerFiles present) throws IOException {
+        return DataDirectoryLook.systemIdentifier(present).equals(Optional.of(system))
+                ? Optional.of(present)
+                : UpgradePlaces.kept(on, system).map(this::at);
+    }
+}

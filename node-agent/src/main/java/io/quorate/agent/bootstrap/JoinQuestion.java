@@ -1,0 +1,163 @@
+package io.quorate.agent.bootstrap;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.quorate.agent.config.Address;
+import io.quorate.agent.pki.Invitation;
+import io.quorate.agent.transport.AgentTransport;
+import io.quorate.agent.transport.InvitedTransport;
+import io.quorate.proto.v1.ClusterServiceGrpc;
+import io.quorate.proto.v1.JoinReply;
+import io.quorate.proto.v1.JoinRequest;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
+
+/** Asks members of a running cluster for what a new node needs; the coordinator answers, and the others say where it is. */
+public final class JoinQuestion {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    /** An invitation names one member, which may have been started a moment ago, and nobody else yet. */
+    private static final Duration INVITED = Duration.ofSeconds(30);
+
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    /** Written by the agents' API: {@code name host:port}, or empty. */
+    private static final Metadata.Key<String> COORDINATOR =
+            Metadata.Key.of("quorate-coordinator", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final JoinRequest request;
+    private final UnaryOperator<NettyChannelBuilder> transport;
+    private final List<String> refusals = new ArrayList<>();
+    private final Deque<Address> open = new ArrayDeque<>();
+
+    /** @param members api addresses of some of them */
+    public JoinQuestion(String cluster, String node, Collection<Address> members, AgentTransport transport) {
+        this(JoinRequest.newBuilder().setCluster(cluster).setNode(node).build(), members, transport::dial);
+    }
+
+    private JoinQuestion(
+            JoinRequest request, Collection<Address> members, UnaryOperator<NettyChannelBuilder> transport) {
+        this.transport = transport;
+        this.request = request;
+        this.open.addAll(members);
+    }
+
+    /**
+     * The same for a machine that has nothing but an invitation.
+     *
+     * @param member whom the invitation came with
+     */
+    public static JoinOffer ask(Invitation invitation, Address member) throws JoinRefusal {
+        JoinRequest request =
+                JoinRequest.newBuilder().setNode(invitation.node().name()).build();
+        JoinQuestion question = new JoinQuestion(request, List.of(member), new InvitedTransport(invitation)::dial);
+        return JoinOffer.of(question.ask(), member);
+    }
+
+    /**
+     * Blocks for some seconds for each member that does not answer.
+     *
+     * @throws JoinRefusal if the cluster refuses, or nobody could answer
+     */
+    public JoinReply ask() throws JoinRefusal {
+        Set<Address> asked = new HashSet<>();
+        while (!open.isEmpty()) {
+            Address address = open.pop();
+            if (!asked.add(address)) {
+                continue;
+            }
+            try {
+                return ask(address);
+            } catch (StatusRuntimeException e) {
+                learn(address, e);
+            }
+        }
+        throw new JoinRefusal("no coordinator was found: " + String.join("; ", refusals), true);
+    }
+
+    private JoinReply ask(Address address) {
+        ManagedChannel channel = transport
+                .apply(NettyChannelBuilder.forAddress(address.host(), address.port()))
+                .proxyDetector(target -> null)
+                .build();
+        try {
+            long end = System.nanoTime() + (isInvited() ? INVITED : Duration.ZERO).toNanos();
+            while (true) {
+                try {
+                    return ClusterServiceGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                            .join(request);
+                } catch (StatusRuntimeException e) {
+                    if (!mayPass(e) || System.nanoTime() >= end) {
+                        throw e;
+                    }
+                    LockSupport.parkNanos(PAUSE.toNanos());
+                }
+            }
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /** No answer in time, or nobody coordinates yet. */
+    private static boolean mayPass(StatusRuntimeException failure) {
+        Metadata trailers = failure.getTrailers();
+        return failure.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
+                || (trailers != null && "".equals(trailers.get(COORDINATOR)));
+    }
+
+    private void learn(Address address, StatusRuntimeException failure) throws JoinRefusal {
+        Status status = failure.getStatus();
+        Metadata trailers = failure.getTrailers();
+        String hint = trailers == null ? null : trailers.get(COORDINATOR);
+        boolean isRefusal = status.getCode() == Status.Code.FAILED_PRECONDITION
+                || status.getCode() == Status.Code.INVALID_ARGUMENT
+                // What one says of an invitation, all would.
+                || (status.getCode() == Status.Code.UNAUTHENTICATED && isInvited());
+        if (hint == null && isRefusal) {
+            throw new JoinRefusal(String.valueOf(status.getDescription()));
+        }
+        refusals.add(address + ": " + reason(status));
+        if (hint != null && !hint.isEmpty()) {
+            open.push(Address.parse(hint.substring(hint.indexOf(' ') + 1)));
+        }
+    }
+
+    private boolean isInvited() {
+        return request.getCluster().isEmpty();
+    }
+
+    private static String reason(Status status) {
+        Optional<String> distrust = AgentTransport.refusalIn(status.getCause());
+        if (distrust.isPresent()) {
+            return "is not trusted: " + distrust.get();
+        }
+        for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
+            if (cause instanceof ConnectException) {
+                return "does not listen: start its agent first";
+            }
+            if (cause instanceof UnknownHostException) {
+                return "this host is not known here";
+            }
+            if (cause instanceof NotSslRecordException) {
+                return "speaks plaintext: its agent has no authority, or its file says 'transport: plaintext'";
+            }
+        }
+        return status.getDescription() == null ? status.getCode().toString() : status.getDescription();
+    }
+}

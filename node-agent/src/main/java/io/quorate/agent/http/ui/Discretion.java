@@ -1,0 +1,47 @@
+package io.quorate.agent.http.ui;
+
+import io.quorate.common.EventCode;
+import io.quorate.common.LegacyText;
+import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
+import io.quorate.common.Remark;
+import java.util.Optional;
+
+/**
+ * Decides which part of a text may be shown without a login. Agents quote the server log, other programs, paths and parameter values, so
+ * the page shows the summary of a problem's code instead of its text. Pure.
+ */
+final class Discretion {
+    static final String CUT = " …";
+
+    private Discretion() {}
+
+    /** Returns the public description of a problem or note that a node reports. */
+    static String ofNode(Remark remark) {
+        return remark.publicText() + CUT;
+    }
+
+    /** Returns the public description of an operation. The reason for postponing a switchover can quote a statement. */
+    static String ofOperation(Operation operation) {
+        OperationCode code = operation.code();
+        return code == OperationCode.SWITCHOVER_POSTPONED || code == OperationCode.UNKNOWN
+                ? code.summary() + CUT
+                : ofRule(operation.text());
+    }
+
+    /** Returns the public description of an event that neither a rule nor an operator caused. */
+    static String ofEvent(EventCode code, String text) {
+        if (code.isTextPublic()) {
+            return text;
+        }
+        Optional<String> failedOperation =
+                code == EventCode.OPERATION_FAILED ? LegacyText.beforeQuotation(text) : Optional.empty();
+        return failedOperation.orElse(code.summary()) + CUT;
+    }
+
+    /** Of a sentence of the rule books: up to where it begins to quote a node. */
+    static String ofRule(String text) {
+        return LegacyText.withoutReplayDelay(
+                LegacyText.beforeQuotation(text).map(start -> start + CUT).orElse(text));
+    }
+}

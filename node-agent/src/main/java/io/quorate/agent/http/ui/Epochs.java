@@ -1,0 +1,63 @@
+package io.quorate.agent.http.ui;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.agent.decision.Wording;
+import io.quorate.common.LegacyText;
+import io.quorate.common.status.EpochBegin;
+import io.quorate.common.status.Promotions;
+import io.quorate.consensus.codec.ModelCodec;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.DecisionLog;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.LoggedDecision;
+import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.Promotion;
+import java.util.List;
+
+/** The last epochs that had a primary, the newest first: why each began, when, and what that has cost. Pure. */
+final class Epochs {
+    static final int SHOWN = 8;
+
+    private Epochs() {}
+
+    static void write(ArrayNode epochs, ClusterState state, Arrivals arrivals) {
+        ClusterHistory.Builder history = ClusterHistory.newBuilder();
+        state.history().forEach(promotion -> Promotions.add(history, ModelCodec.toProto(promotion)));
+        EpochBegin.of(history.build(), ModelCodec.toProto(state.settings()).getDurability()).stream()
+                .limit(SHOWN)
+                .forEach(begin -> {
+                    ObjectNode epoch = epochs.addObject();
+                    write(epoch, begin, state);
+                    begun(epoch, new Epoch(begin.promotion().getEpoch()), state.decisions(), arrivals);
+                });
+    }
+
+    private static void write(ObjectNode epoch, EpochBegin begin, ClusterState state) {
+        Promotion promotion = begin.promotion();
+        epoch.put("epoch", promotion.getEpoch())
+                .put("primary", promotion.getHolder())
+                .put("before", begin.before().orElse(null))
+                .put("timeline", Integer.toUnsignedLong(promotion.getTimeline()))
+                .put("reason", Discretion.ofRule(promotion.getReason()))
+                .put("loss", Wording.word(begin.loss()))
+                .put("lost_bytes", promotion.getLostBytes());
+        state.replacements().stream()
+                .filter(replacement -> replacement.epoch().number() == promotion.getEpoch())
+                .forEach(replacement -> epoch.put("replaced_by", replacement.requestedBy()));
+    }
+
+    /** The history has no times; the new primary tells of its promotion. An epoch whose first events are gone has none. */
+    private static void begun(ObjectNode epoch, Epoch number, DecisionLog log, Arrivals arrivals) {
+        List<LoggedDecision> events = log.latest();
+        if (events.isEmpty() || (log.firstNumber() > 1 && events.get(0).epoch().compareTo(number) >= 0)) {
+            return;
+        }
+        for (int i = 0; i < events.size(); i++) {
+            if (LegacyText.isPromotedEvent(events.get(i).what(), number.number())) {
+                EventsDocument.time(epoch, events.get(i), arrivals.of(log.firstNumber() + i));
+                return;
+            }
+        }
+    }
+}

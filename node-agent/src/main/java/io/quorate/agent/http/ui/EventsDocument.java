@@ -1,0 +1,81 @@
+package io.quorate.agent.http.ui;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.agent.decision.ClusterRules;
+import io.quorate.agent.decision.NodeRules;
+import io.quorate.agent.decision.operator.OperatorRule;
+import io.quorate.common.EventCode;
+import io.quorate.consensus.model.DecisionLog;
+import io.quorate.consensus.model.LoggedDecision;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/** A part of what {@code clusterctl events} and {@code explain} tell, the newest first. Pure. */
+final class EventsDocument {
+    static final int MOST = 40;
+    /** Everybody who is connected may have one on its way. */
+    private static final int MOST_CHARACTERS = 24_000;
+
+    private static final Map<String, String> RULES = rules();
+    /** The facts of the others may quote what an owner's server was configured with, or what somebody wanted to set. */
+    private static final Pattern PLAIN_FACTS = Pattern.compile("N\\d+|C0[2-46-9]|C1[345]|O0[1-578]");
+
+    private EventsDocument() {}
+
+    /** @param before only events with a lower number */
+    static ObjectNode of(DecisionLog log, Arrivals arrivals, long before) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode().put("oldest", log.firstNumber());
+        ArrayNode events = json.putArray("events");
+        int characters = 0;
+        long number = Math.min(before - 1, log.count());
+        for (; number >= log.firstNumber() && events.size() < MOST && characters < MOST_CHARACTERS; number--) {
+            LoggedDecision decision = log.latest().get((int) (number - log.firstNumber()));
+            characters += decision.length();
+            ObjectNode event = events.addObject().put("number", number);
+            write(event, decision);
+            time(event, decision, arrivals.of(number));
+        }
+        return json;
+    }
+
+    private static void write(ObjectNode event, LoggedDecision decision) {
+        String rule = decision.rule();
+        boolean isOwnSentence = !rule.isEmpty() || !decision.requestedBy().isEmpty();
+        String code = isOwnSentence ? "" : EventCode.idOf(decision.what(), decision.facts());
+        String what = isOwnSentence
+                ? Discretion.ofRule(decision.what())
+                : Discretion.ofEvent(EventCode.of(code), decision.what());
+        List<String> facts = PLAIN_FACTS.matcher(rule).matches()
+                ? decision.facts().stream().map(Discretion::ofRule).toList()
+                : List.of();
+        event.put("node", decision.node().name())
+                .put("epoch", decision.epoch().number())
+                .put("what", what)
+                .put("code", code)
+                .put("requested_by", decision.requestedBy())
+                .put("rule", rule)
+                .put("rule_says", RULES.getOrDefault(rule, ""))
+                .put("is_cut", !what.equals(decision.what()) || !facts.equals(EventCode.withoutCode(decision.facts())));
+        facts.forEach(event.putArray("facts")::add);
+    }
+
+    /** What the clock of the deciding node said, and, where that is known, what no wall clock has a part in. */
+    static void time(ObjectNode json, LoggedDecision decision, OptionalLong arrival) {
+        json.put("told_at_ms", decision.toldAtMs());
+        arrival.ifPresent(uptime -> json.put("at_uptime_ms", uptime));
+    }
+
+    private static Map<String, String> rules() {
+        Map<String, String> rules = new HashMap<>();
+        NodeRules.rules().forEach(rule -> rules.put(rule.id(), rule.sentence()));
+        ClusterRules.rules().forEach(rule -> rules.put(rule.id(), rule.sentence()));
+        Arrays.stream(OperatorRule.values()).forEach(rule -> rules.put(rule.id(), rule.sentence()));
+        return Map.copyOf(rules);
+    }
+}

@@ -1,0 +1,114 @@
+package io.quorate.agent.http.ui;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.agent.decision.Wording;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.LeaseReport;
+import io.quorate.agent.observation.NodeStatus;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+
+/** The worst of each ten seconds of the last hour, by this agent's uptime. Thread-safe; its memory is fixed, at 12 kB. */
+final class LastHour {
+    static final long STEP_MS = 10_000;
+    static final int STEPS = 360;
+
+    private static final long NOT_KNOWN = -1;
+
+    /** What is kept; in each the greater value is the worse one. */
+    enum Figure {
+        /** A {@link Phase}. */
+        WRITES,
+        /** Of the standby that is furthest behind. */
+        LAG_BYTES,
+        RENEWAL_MS,
+        /** For so long this agent did not get to run. */
+        PAUSE_MS
+    }
+
+    /** The browser knows each by its number. */
+    enum Phase {
+        WRITES(0),
+        PAUSED(1),
+        NOT_KNOWN(2),
+        NO_WRITES(3);
+
+        private final int harm;
+
+        Phase(int harm) {
+            this.harm = harm;
+        }
+    }
+
+    private final Map<Figure, long[]> figures = new EnumMap<>(Figure.class);
+    private long step;
+
+    LastHour() {
+        for (Figure figure : Figure.values()) {
+            long[] values = new long[STEPS];
+            Arrays.fill(values, NOT_KNOWN);
+            figures.put(figure, values);
+        }
+    }
+
+    void note(long uptime, Sight sight) {
+        ClusterView view = sight.view();
+        note(uptime, Figure.WRITES, phase(sight).harm);
+        view.state()
+                .members()
+                .keySet()
+                .forEach(node -> view.lagOf(node).ifPresent(lag -> note(uptime, Figure.LAG_BYTES, Math.max(0, lag))));
+        view.holder()
+                .filter(holder -> !view.state().pause().holdsDecisions())
+                .flatMap(view::fresh)
+                .flatMap(NodeStatus::leaseReport)
+                .flatMap(LeaseReport::lastRoundTrip)
+                .ifPresent(trip -> note(uptime, Figure.RENEWAL_MS, trip.toMillis()));
+    }
+
+    private static Phase phase(Sight sight) {
+        return switch (Verdict.of(sight, sight.statusWithoutProblems()).writes()) {
+            case YES -> sight.state().pause().holdsDecisions() ? Phase.PAUSED : Phase.WRITES;
+            case NOT_KNOWN -> Phase.NOT_KNOWN;
+            case NO -> Phase.NO_WRITES;
+        };
+    }
+
+    synchronized void note(long uptime, Figure figure, long value) {
+        advance(uptime);
+        long[] values = Objects.requireNonNull(figures.get(figure));
+        values[place(step)] = Math.max(values[place(step)], value);
+    }
+
+    /** For each figure the steps since the agent's start, the newest last; -1 where nothing is known. */
+    synchronized ObjectNode document(long uptime) {
+        advance(uptime);
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        json.put("step_ms", STEP_MS).put("steps", STEPS);
+        figures.forEach((figure, values) -> {
+            ArrayNode series = json.putArray(Wording.word(figure));
+            for (long each = Math.max(0, step - STEPS + 1); each <= step; each++) {
+                series.add(values[place(each)]);
+            }
+        });
+        return json;
+    }
+
+    private void advance(long uptime) {
+        long now = Math.max(step, uptime / STEP_MS);
+        for (long each = Math.max(step, now - STEPS) + 1; each <= now; each++) {
+            for (long[] values : figures.values()) {
+                values[place(each)] = NOT_KNOWN;
+            }
+        }
+        step = now;
+    }
+
+    private static int place(long step) {
+        return (int) (step % STEPS);
+    }
+}

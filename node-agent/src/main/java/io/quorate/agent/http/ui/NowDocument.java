@@ -1,0 +1,124 @@
+package io.quorate.agent.http.ui;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.agent.decision.Wording;
+import io.quorate.agent.http.Site;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.rpc.ApiIdentity;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import io.quorate.common.status.BackupState;
+import io.quorate.common.status.DurabilitySummary;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.Member;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Problem;
+import java.util.Optional;
+
+/** How the cluster is now. What is not known is absent. Pure. */
+final class NowDocument {
+    private NowDocument() {}
+
+    static ObjectNode of(ApiIdentity identity, Sight sight, Arrivals arrivals) {
+        ClusterState state = sight.state();
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        json.put("cluster", identity.cluster())
+                .put("node", identity.node().name())
+                .put("version", identity.agentVersion())
+                .put("in_touch", sight.isInTouch())
+                .put("paused", state.pause().holdsDecisions())
+                .put("events", state.decisions().count());
+        sight.source().leader().ifPresent(leader -> json.put("coordinator", leader.name()));
+        state.switchover().ifPresent(pending -> json.put("under_way", Wording.pending(pending)));
+        ClusterStatus status = sight.statusWithoutProblems();
+        Verdict verdict = Verdict.of(sight, status);
+        json.put("writes", Wording.word(verdict.writes()))
+                .put("headline", verdict.headline())
+                .put("detail", verdict.detail());
+        ArrayNode problems = json.putArray("problems");
+        // Problems that differ only in their withheld details are listed once.
+        Trouble.all(sight).stream().map(NowDocument::problem).distinct().forEach(problems::add);
+        ArrayNode nodes = json.putArray("nodes");
+        state.members().values().forEach(member -> node(nodes.addObject(), member, sight.view()));
+        state.lease().ifPresent(lease -> lease(json.putObject("lease"), lease, sight.view()));
+        DurabilitySummary durability = DurabilitySummary.of(status);
+        json.putObject("commits")
+                .put("tone", Wording.word(durability.level()))
+                .put("words", "Durability is " + durability.mode() + ": " + durability.description() + ".");
+        backups(json.putObject("backups"), status);
+        Epochs.write(json.putArray("epochs"), state, arrivals);
+        return json;
+    }
+
+    private static ObjectNode problem(Trouble trouble) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        Problem problem = trouble.problem();
+        if (!problem.getNode().isEmpty()) {
+            json.put("node", problem.getNode());
+        }
+        json.put("tone", Wording.word(trouble.tone()))
+                .put("what", trouble.what())
+                .put("code", problem.getCode())
+                .put("remedy", problem.getRemedy());
+        ArrayNode commands = json.putArray("commands");
+        trouble.commands()
+                .forEach(command ->
+                        commands.addObject().put("line", command.line()).put("remark", command.remark()));
+        return json;
+    }
+
+    /** What a node did when it was last heard is no answer to what it does now. */
+    private static void node(ObjectNode json, Member member, ClusterView view) {
+        Optional<NodeStatus> status = view.fresh(member.id());
+        NodeRole role = member.isData() ? status.map(NodeStatus::role).orElse(NodeRole.UNKNOWN) : NodeRole.WITNESS;
+        json.put("name", member.id().name())
+                .put("role", Wording.word(role))
+                .put("state", status.map(said -> Wording.word(said.state())).orElse("unreachable"));
+        if (member.isData()) {
+            json.put("priority", member.priority());
+        }
+        view.seen(member.id())
+                .flatMap(seen -> seen.status().httpUrl())
+                .ifPresent(url -> json.put("page", url + Site.PATH));
+        view.lagOf(member.id()).ifPresent(lag -> json.put("lag_bytes", lag));
+        status.flatMap(NodeStatus::timeline).ifPresent(timeline -> json.put("timeline", timeline.number()));
+        status.flatMap(NodeStatus::operation)
+                .ifPresent(operation -> json.put("operation", Discretion.ofOperation(operation)));
+        if (view.state().isInMaintenance(member.id())) {
+            json.put("operation", "in maintenance");
+        }
+        status.map(NodeStatus::remarks).filter(Remarks::restartWaits).ifPresent(remarks -> {
+            ArrayNode settings = json.putArray("restart_for");
+            remarks.problems().stream()
+                    .filter(problem -> problem.code() == ProblemCode.RESTART_PENDING)
+                    .map(Remark::publicValue)
+                    .forEach(settings::add);
+        });
+    }
+
+    private static void backups(ObjectNode json, ClusterStatus status) {
+        Optional<BackupState> backups = BackupState.of(status);
+        json.put("wanted", backups.filter(BackupState::areWanted).isPresent());
+        backups.flatMap(BackupState::backupAge).ifPresent(age -> json.put("backup_age_ms", age));
+        backups.flatMap(BackupState::proofAge).ifPresent(age -> json.put("proof_age_ms", age));
+        backups.flatMap(BackupState::dumpAge).ifPresent(age -> json.put("dump_age_ms", age));
+        BackupState.archiveLag(status).ifPresent(lag -> json.put("archive_lag_bytes", lag));
+        ArrayNode work = json.putArray("work");
+        BackupState.runningJobs(status, Discretion::ofRule).forEach(work::add);
+        ArrayNode alarms = json.putArray("alarms");
+        backups.ifPresent(state -> state.alarms().forEach(alarms::add));
+    }
+
+    private static void lease(ObjectNode json, Lease lease, ClusterView view) {
+        json.put("holder", lease.holder().name())
+                .put("epoch", lease.epoch().number())
+                .put("duration_ms", lease.duration().toMillis());
+        view.leaseRemaining().ifPresent(left -> json.put("remaining_ms", left.toMillis()));
+    }
+}

@@ -1,0 +1,156 @@
+package io.quorate.agent.http.ui;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.agent.http.Site;
+import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.rpc.ApiIdentity;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/**
+ * Answers for the page. Documents are written on the thread {@code page}, which is there only while somebody looks, and one that was just
+ * written does for everybody: ten pages cost little more than one.
+ */
+public final class Page implements Site, AutoCloseable {
+    static final int FOUND = 200;
+
+    private static final int MALFORMED = 400;
+    private static final int BUSY = 503;
+    /** Less than the time between two questions of a page. */
+    private static final long SHARED_MS = 900;
+
+    private static final int MOST_WAITING = 16;
+    private static final Duration IDLE = Duration.ofMinutes(1);
+    private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
+
+    private final ApiIdentity identity;
+    private final LongSupplier uptime;
+    private final Chronicle chronicle;
+    /** Tells a browser that uptimes have begun anew. */
+    private final String run = Long.toHexString(ThreadLocalRandom.current().nextLong());
+
+    private final ThreadPoolExecutor thread = new ThreadPoolExecutor(
+            0,
+            1,
+            IDLE.toSeconds(),
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(MOST_WAITING),
+            DaemonThreads.named("page"));
+    private final Map<String, Shared> shared = new HashMap<>();
+
+    private Page(ApiIdentity identity, Supplier<Sight> sights, LongSupplier nanoTime) {
+        long start = nanoTime.getAsLong();
+        this.identity = identity;
+        this.uptime = () -> TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - start);
+        this.chronicle = new Chronicle(sights, uptime);
+    }
+
+    /**
+     * Begins to keep the last hour.
+     *
+     * @param sights takes one from memory, on any thread
+     * @param nanoTime a monotonic clock such as {@code System::nanoTime}
+     */
+    public static Page start(ApiIdentity identity, Supplier<Sight> sights, LongSupplier nanoTime) {
+        Page page = new Page(identity, sights, nanoTime);
+        page.chronicle.start();
+        return page;
+    }
+
+    @Override
+    public Optional<CompletableFuture<Sheet>> at(String path, Map<String, List<String>> parameters) {
+        try {
+            return switch (path) {
+                case PATH -> Optional.of(share(path, Long.MAX_VALUE, PageFile::sheet));
+                case PATH + "/" -> now(new Sheet(302, Map.of("location", ".." + PATH), ""));
+                case PATH + "/now.json" ->
+                    Optional.of(share(path, SHARED_MS, this::present).thenApply(this::stamped));
+                case PATH + "/hour.json" ->
+                    Optional.of(share(path, SHARED_MS, () -> json(chronicle.hour.document(uptime.getAsLong()))));
+                case PATH + "/events.json" -> events(parameters.getOrDefault("before", List.of()));
+                default -> Optional.empty();
+            };
+        } catch (RejectedExecutionException crowded) {
+            return now(sentence(BUSY, "too many ask at once: try again"));
+        }
+    }
+
+    private Sheet present() {
+        Sight sight = chronicle.look();
+        long seen = uptime.getAsLong();
+        return json(NowDocument.of(identity, sight, chronicle.arrivals)
+                .put("run", run)
+                .put("uptime_ms", seen));
+    }
+
+    /** By this a browser knows how old a shared document is. */
+    private Sheet stamped(Sheet sheet) {
+        Map<String, String> headers = new HashMap<>(sheet.headers());
+        headers.put("quorate-uptime-ms", Long.toString(uptime.getAsLong()));
+        return new Sheet(sheet.code(), headers, sheet.text());
+    }
+
+    private Optional<CompletableFuture<Sheet>> events(List<String> before) {
+        if (before.size() > 1 || !before.stream().allMatch(NUMBER.asMatchPredicate())) {
+            return now(sentence(
+                    MALFORMED,
+                    "parameter before is '" + String.join("', '", before) + "': allowed is the number of an event"));
+        }
+        if (before.isEmpty()) {
+            return Optional.of(share(PATH + "/events.json", SHARED_MS, () -> eventsBefore(Long.MAX_VALUE)));
+        }
+        // These are not shared, and must leave room for what every page asks for.
+        if (thread.getQueue().size() >= MOST_WAITING / 2) {
+            throw new RejectedExecutionException("too many ask for events");
+        }
+        long number = Long.parseLong(before.get(0));
+        return Optional.of(CompletableFuture.supplyAsync(() -> eventsBefore(number), thread));
+    }
+
+    private Sheet eventsBefore(long number) {
+        return json(EventsDocument.of(chronicle.look().state().decisions(), chronicle.arrivals, number));
+    }
+
+    private synchronized CompletableFuture<Sheet> share(String path, long millis, Supplier<Sheet> writer) {
+        long now = uptime.getAsLong();
+        Shared last = shared.get(path);
+        if (last == null || (last.sheet().isDone() && now - last.since() >= millis)) {
+            last = new Shared(now, CompletableFuture.supplyAsync(writer, thread));
+            shared.put(path, last);
+        }
+        return last.sheet();
+    }
+
+    private static Optional<CompletableFuture<Sheet>> now(Sheet sheet) {
+        return Optional.of(CompletableFuture.completedFuture(sheet));
+    }
+
+    private static Sheet json(ObjectNode document) {
+        return new Sheet(FOUND, Map.of("content-type", "application/json"), document.toString());
+    }
+
+    private static Sheet sentence(int code, String text) {
+        return new Sheet(code, Map.of("content-type", "text/plain; charset=utf-8"), text + "\n");
+    }
+
+    /** Idempotent; waits for nobody. */
+    @Override
+    public void close() {
+        chronicle.close();
+        thread.shutdownNow();
+    }
+
+    private record Shared(long since, CompletableFuture<Sheet> sheet) {}
+}

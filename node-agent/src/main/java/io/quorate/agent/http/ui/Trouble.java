@@ -1,0 +1,96 @@
+package io.quorate.agent.http.ui;
+
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.common.Harm;
+import io.quorate.common.Hint;
+import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.status.ProblemList;
+import io.quorate.proto.v1.Problem;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A problem of {@code clusterctl status}, as far as strangers may read it, with commands to copy. Pure.
+ *
+ * @param what the text of the problem without the parts that require a login
+ */
+record Trouble(Problem problem, String what) {
+    /** The most harmful first. */
+    static List<Trouble> all(Sight sight) {
+        UnaryOperator<String> discreet = discreet(sight);
+        return ProblemList.all(sight.status()).stream()
+                .filter(problem ->
+                        !problem.getNode().isEmpty() || !isInHeadline(ProblemCode.of(problem.getCode()), sight))
+                .map(problem -> new Trouble(problem, discreet.apply(problem.getWhat())))
+                .toList();
+    }
+
+    /** Returns true for what the headline of a node that has no contact with a majority already reports. */
+    private static boolean isInHeadline(ProblemCode code, Sight sight) {
+        return code == ProblemCode.STATUS_UNCONFIRMED || (code == ProblemCode.WRITES_BLOCKED && !sight.isInTouch());
+    }
+
+    /** A finding is made of the rule books' words and of quotations, each of which is known here. */
+    private static UnaryOperator<String> discreet(Sight sight) {
+        Map<String, String> shown = new TreeMap<>(
+                Comparator.comparingInt(String::length).reversed().thenComparing(Comparator.naturalOrder()));
+        sight.state().vacancy().ifPresent(ended -> shown.put(ended.reason(), Discretion.ofRule(ended.reason())));
+        for (SeenStatus seen : sight.view().statuses().values()) {
+            NodeStatus status = seen.status();
+            status.operation().ifPresent(operation -> shown.put(operation.text(), Discretion.ofOperation(operation)));
+            Stream.concat(status.remarks().all().stream(), status.notElectable().stream())
+                    .forEach(remark -> shown.put(remark.text(), Discretion.ofNode(remark)));
+        }
+        shown.entrySet()
+                .removeIf(entry -> entry.getKey().isEmpty() || entry.getKey().equals(entry.getValue()));
+        if (shown.isEmpty()) {
+            return LegacyText::withoutReplayDelay;
+        }
+        // One pass, longest quotation first, so that a replacement is not searched again.
+        Pattern quotations =
+                Pattern.compile(shown.keySet().stream().map(Pattern::quote).collect(Collectors.joining("|")));
+        return what -> LegacyText.withoutReplayDelay(quotations
+                .matcher(what)
+                .replaceAll(found -> Matcher.quoteReplacement(shown.getOrDefault(found.group(), Discretion.CUT))));
+    }
+
+    Tone tone() {
+        if (problem.getNote()) {
+            return Tone.GOOD;
+        }
+        return problem.getSeverity().equals(Harm.NO_PRIMARY.severity()) ? Tone.BAD : Tone.WARN;
+    }
+
+    /** Those that the remedy names; else one that shows more. */
+    List<Command> commands() {
+        boolean isCut = !what.equals(problem.getWhat());
+        if (isCut && problem.getCommandsList().stream().allMatch(Hint.SHOW_AGENT_LOG::equals)) {
+            return List.of(new Command("clusterctl status", "has the whole text"));
+        }
+        return problem.getCommandsList().stream()
+                .map(line -> new Command(line, remark(line)))
+                .toList();
+    }
+
+    private String remark(String line) {
+        if (line.startsWith("clusterctl")) {
+            return line.endsWith(" N") ? "with a number for N" : "";
+        }
+        if (!problem.getNode().isEmpty()) {
+            return "on " + problem.getNode();
+        }
+        return line.equals(Hint.SHOW_AGENT_STATUS) ? "on each node" : "on that node";
+    }
+
+    /** @param remark where to run it, or what for; empty where that is plain */
+    record Command(String line, String remark) {}
+}

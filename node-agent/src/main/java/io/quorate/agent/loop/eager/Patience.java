@@ -1,0 +1,46 @@
+package io.quorate.agent.loop.eager;
+
+import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.Vacancy;
+import java.time.Duration;
+import java.util.Optional;
+
+/** How long a holder may be silent. A network that flaps must not cost an epoch each time, nor cut the standbys every second. */
+final class Patience {
+    static final Duration SHORTEST = Duration.ofSeconds(1);
+
+    /** After more false alarms in a row the lease alone decides. */
+    private static final int MOST_DOUBLINGS = 2;
+
+    private static final Duration FORGIVEN = Duration.ofMinutes(5);
+    private static final Duration AFTER_GRANT = Duration.ofSeconds(30);
+
+    private Optional<Lease> doubted = Optional.empty();
+    private int falseAlarms;
+    private long lastAlarm;
+
+    /** Asked in every turn. Empty: this lease has to run out. */
+    Optional<Duration> of(ClusterState state, long now) {
+        Optional<Lease> held = state.lease();
+        boolean isRenewed = doubted.flatMap(before -> held.filter(
+                        lease -> lease.epoch().equals(before.epoch()) && lease.renewals() > before.renewals()))
+                .isPresent();
+        doubted = held.filter(Lease::isDoubted);
+        if (isRenewed) {
+            falseAlarms++;
+            lastAlarm = now;
+        } else if (now - lastAlarm > FORGIVEN.toNanos()) {
+            falseAlarms = 0;
+        }
+        return held.filter(lease -> falseAlarms <= MOST_DOUBLINGS && !isYoung(lease, state.settings()))
+                .map(lease -> SHORTEST.multipliedBy(1L << falseAlarms));
+    }
+
+    /** By its renewals, which every coordinator knows. */
+    static boolean isYoung(Lease lease, ClusterSettings settings) {
+        return lease.predecessor().filter(Vacancy::wasDoubted).isPresent()
+                && settings.renewalInterval().multipliedBy(lease.renewals()).compareTo(AFTER_GRANT) < 0;
+    }
+}

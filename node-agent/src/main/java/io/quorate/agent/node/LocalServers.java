@@ -1,0 +1,121 @@
+package io.quorate.agent.node;
+
+import io.quorate.agent.adoption.AdoptedServer;
+import io.quorate.agent.adoption.AdoptionPreflight;
+import io.quorate.agent.api.WatchedServer;
+import io.quorate.agent.backup.ServerBackups;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentConfig.PostgresConfig;
+import io.quorate.agent.fencing.FencedEnd;
+import io.quorate.agent.fencing.Guard;
+import io.quorate.agent.fencing.LoadWatch;
+import io.quorate.agent.fencing.ProcessGuard;
+import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.fencing.StopTimeWatch;
+import io.quorate.agent.os.BootClock;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.LastServer;
+import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.os.scheduling.LoadProtection;
+import io.quorate.agent.os.scheduling.ProtectionMethod;
+import io.quorate.agent.postgres.ServerAccount;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.local.LocalPostgresServer;
+import io.quorate.agent.postgres.monitor.OwnData;
+import io.quorate.agent.reconcile.ServerUpkeep;
+import io.quorate.agent.settings.NodeSettings;
+import io.quorate.agent.upgrade.LocalUpgrade;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Makes what a node has of PostgreSQL, from its configuration. */
+public final class LocalServers {
+    private static final Duration PREFLIGHT = Duration.ofMinutes(1);
+
+    private LocalServers() {}
+
+    /**
+     * @param guardScript the guard's program
+     * @throws UncheckedIOException if this machine does not tell which boot it is in: without that no deadline can be trusted
+     */
+    public static LocalServer of(AgentConfig config, Path guardScript, ServerAccount account) {
+        return config.postgres().isEmpty() ? WitnessServer.local() : of(config, guardScript, account, Optional.empty());
+    }
+
+    /** Creates the parts for an agent that keeps running, and protects it from the server's load with the allowed methods. */
+    public static LocalServer ofAgent(AgentConfig config, Path guardScript, Set<ProtectionMethod> allowed)
+            throws IOException, InterruptedException {
+        if (config.postgres().isEmpty()) {
+            return WitnessServer.local();
+        }
+        LoadProtection protection = LoadProtection.establish(allowed);
+        ServerAccount account = ServerAccount.ofAgent().withWorkloadPrefix(protection.workloadPrefix());
+        return of(config, guardScript, account, Optional.of(protection));
+    }
+
+    private static LocalServer of(
+            AgentConfig config, Path guardScript, ServerAccount account, Optional<LoadProtection> protection) {
+        Path data = config.postgres().orElseThrow().data();
+        Path lease = config.directories().lease();
+        BootClock clock = new ProcUptimeClock();
+        BootId boot = BootId.read();
+        LastServer last = LastServer.in(lease, boot);
+        OwnData own = OwnData.in(
+                data,
+                config.directories().postgres(),
+                config.postgres().orElseThrow().adopt());
+        DataDirectoryProcesses processes = new DataDirectoryProcesses(data, last, own::areOthers);
+        LocalPostgresServer server = new LocalPostgresServer(config.toServerSettings(), account, processes, own);
+        ServerContext context = server.context();
+        ServerUpkeep upkeep = new ServerUpkeep(context);
+        List<String> realTime = protection.map(LoadProtection::guardPrefix).orElse(List.of());
+        Guard process = new Guard(guardScript, realTime, data, lease, clock, boot);
+        StopTimeWatch trials =
+                new StopTimeWatch(guardScript, realTime, lease, clock, boot, config.guardStopTimeFloor());
+        Optional<LoadWatch> load =
+                protection.map(applied -> new LoadWatch(applied, last, process, upkeep::maxConnections));
+        return new LocalServer(
+                false,
+                server,
+                processes,
+                new ProcessGuard(process, clock),
+                Optional.of(process),
+                new FencedEnd(
+                        new DataDirectoryProcesses(data, last, own::areOthers),
+                        new StandingFence(data),
+                        own::areOthers),
+                Optional.of(trials),
+                load,
+                Optional.of(new WatchedServer(
+                        process::countWorking, server::figures, () -> load.flatMap(LoadWatch::report))),
+                Optional.of(new NodeSettings(context, own::areOthers)),
+                Optional.of(upkeep),
+                Optional.of(new AdoptedServer(context, () -> adoptionObstacle(config, account), own::isServerThere)),
+                Optional.of(new ServerBackups(context)),
+                Optional.of(new LocalUpgrade(context)),
+                server::close);
+    }
+
+    /** Data that no agent of this node has managed yet is taken over only if its owner said so, and if nothing speaks against it. */
+    private static Optional<String> adoptionObstacle(AgentConfig config, ServerAccount account) {
+        PostgresConfig postgres = config.postgres().orElseThrow();
+        if (!postgres.adopt()) {
+            return Optional.of(
+                    "brings the data directory " + postgres.data()
+                            + ", which is left alone: set postgres.adopt to true to found the cluster on it, or name an empty one");
+        }
+        List<String> refusals = new AdoptionPreflight(
+                        config.toServerSettings(), account, new DataDirectoryProcesses(postgres.data()))
+                .check(PREFLIGHT)
+                .refusals();
+        return refusals.isEmpty()
+                ? Optional.empty()
+                : Optional.of("brings data that cannot be adopted: " + String.join("; ", refusals));
+    }
+}

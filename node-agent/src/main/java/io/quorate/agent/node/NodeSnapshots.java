@@ -1,0 +1,53 @@
+package io.quorate.agent.node;
+
+import io.quorate.agent.fencing.LeaseClock;
+import io.quorate.agent.http.NodeSnapshot;
+import io.quorate.agent.observation.LeaseView;
+import io.quorate.agent.rpc.ApiIdentity;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.consensus.log.ClusterLog;
+import io.quorate.consensus.log.Leadership;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** What this node knows now, put together for the HTTP interface. Only looks, and waits for nobody. Used on one thread. */
+public final class NodeSnapshots implements Supplier<NodeSnapshot> {
+    private final ApiIdentity identity;
+    private final StatusExchange exchange;
+    private final LeaseClock clock;
+    private final ClusterLog log;
+    private final ClusterViews views;
+    private Optional<Instant> leaderSeen = Optional.empty();
+
+    public NodeSnapshots(ApiIdentity identity, StatusExchange exchange, LeaseClock clock, ClusterLog log, ClusterViews views) {
+        this.views = views;
+        this.identity = identity;
+        this.exchange = exchange;
+        this.clock = clock;
+        this.log = log;
+    }
+
+    @Override
+    public NodeSnapshot get() {
+        Leadership leadership = log.leadership();
+        if (leadership.leader().isPresent()) {
+            leaderSeen = Optional.of(Instant.now());
+        }
+        // What the loop said first, then the clock, which knows better.
+        var own = exchange.own();
+        Optional<Duration> remaining = clock.remaining();
+        boolean hasDeadline = remaining.isPresent() || clock.deadline().isPresent();
+        return new NodeSnapshot(
+                identity,
+                own,
+                new LeaseView(hasDeadline, remaining.isPresent()),
+                remaining,
+                log.applied().state(),
+                leadership,
+                leaderSeen,
+                exchange.others(),
+                views.vantage(false).switchoverPendingFor());
+    }
+}

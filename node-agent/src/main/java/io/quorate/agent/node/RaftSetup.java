@@ -1,0 +1,47 @@
+package io.quorate.agent.node;
+
+import io.quorate.agent.bootstrap.FoundingResult;
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.recovery.RecoveryOrder;
+import io.quorate.agent.transport.AgentTransport;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.ratis.RaftTuning;
+import io.quorate.consensus.ratis.RaftVoter;
+import io.quorate.consensus.ratis.RatisSettings;
+import java.util.List;
+import java.util.Optional;
+
+/** What the log is told from the configuration. */
+public final class RaftSetup {
+    private RaftSetup() {}
+
+    /** The voters of a recovered group are its survivors; a node that joins knows none, and is taken in by them. */
+    public static RatisSettings settings(AgentConfig config, FoundingResult.Proceed founding, AgentTransport transport) {
+        Optional<RecoveryOrder> recovery = founding.recovery();
+        Address listen = config.listen().raft();
+        List<Member> members =
+                recovery.map(order -> List.copyOf(order.members())).orElseGet(config::members);
+        List<RaftVoter> voters = members.stream()
+                .filter(unused -> founding.raftIncarnation() == Member.FIRST_INCARNATION)
+                .map(member -> new RaftVoter(member.id(), Member.FIRST_INCARNATION, member.raftAddress()))
+                .toList();
+        RaftTuning tuning = new RaftTuning(
+                config.raft().electionTimeoutMin(),
+                config.raft().electionTimeoutMax(),
+                RaftTuning.DEFAULT.snapshotThreshold(),
+                RaftTuning.DEFAULT.logSegmentBytes(),
+                RaftTuning.DEFAULT.idleWriteInterval());
+        return RatisSettings.of(
+                        config.cluster(),
+                        config.node(),
+                        founding.raftIncarnation(),
+                        config.directories().raft(),
+                        listen.host(),
+                        listen.port(),
+                        voters)
+                .withRecovery(recovery.map(RecoveryOrder::name).orElse(""))
+                .withTuning(tuning)
+                .withTls(transport.ofLog());
+    }
+}

@@ -1,0 +1,98 @@
+package io.quorate.agent.node;
+
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.detach.ReleaseFile;
+import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.service.ShippedLibraries;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What is left to do for a node whose cluster has ended, when its agent takes part no more: copies stop, and the owner's data lose their fence.
+ * A server on these is never ended: the cluster's had stopped before the log ended the cluster. Afterwards nothing is touched any more. For who
+ * has the {@link io.quorate.agent.service.AgentLock}.
+ */
+public final class ReleasedNode {
+    private static final Logger LOG = LoggerFactory.getLogger(ReleasedNode.class);
+    private static final Duration LIMIT = Duration.ofMinutes(1);
+
+    private final AgentConfig config;
+    private final ReleaseFile file;
+    private final Consumer<String> messages;
+
+    /** @param messages where what a person must read goes */
+    public ReleasedNode(AgentConfig config, Consumer<String> messages) {
+        this.config = config;
+        this.file = new ReleaseFile(config.directories().state());
+        this.messages = messages;
+    }
+
+    /** With which code this process is to end; empty where the cluster goes on. */
+    public Optional<AgentExit> end() throws IOException, InterruptedException {
+        Optional<ReleaseFile.Note> note = file.read();
+        if (note.isEmpty()) {
+            return Optional.empty();
+        }
+        if (note.get().isDone()) {
+            messages.accept(sentence(note.get()) + ". No agent is wanted here: disable its service. A new cluster"
+                    + " needs " + config.directories().state() + " and "
+                    + config.directories().raft() + " removed");
+            return Optional.of(AgentExit.NOT_FOUNDED);
+        }
+        Optional<String> left = note.get().isHere()
+                ? giveBack()
+                : new NodeEnd(config, ShippedLibraries.guardScript(), ReleasedNode::tell)
+                        .run(StopLimit.withoutProgress(LIMIT));
+        if (left.isPresent()) {
+            messages.accept("the cluster was released, and this node is not done with it: " + left.get());
+            return Optional.of(AgentExit.PRECONDITION);
+        }
+        file.write(note.get().done());
+        messages.accept(sentence(note.get()));
+        return Optional.of(AgentExit.STOPPED);
+    }
+
+    /** What stands in the way; empty when nothing is left to do. */
+    private Optional<String> giveBack() {
+        ActionResult<List<String>> released =
+                LocalDataDirectories.releaseData(config).releaseUnderServer(LIMIT);
+        if (released instanceof ActionResult.Failed<List<String>> failed) {
+            return Optional.of(failed.reason());
+        }
+        ((ActionResult.Done<List<String>>) released).value().forEach(ReleasedNode::tell);
+        return Optional.empty();
+    }
+
+    private static void tell(String what) {
+        LOG.atInfo().log("release: {}", what);
+    }
+
+    private String sentence(ReleaseFile.Note note) {
+        String who = "the cluster " + config.cluster() + " was released by " + note.requestedBy() + ": ";
+        String data = config.postgres().map(each -> each.data().toString()).orElse("");
+        if (note.isHere()) {
+            return who + "the data in " + data
+                    + " are an ordinary PostgreSQL's. Start it as you would without Quorate, such as"
+                    + " by '" + program() + " -D " + data + " start' as user " + System.getProperty("user.name");
+        }
+        return who + "its data are those of " + note.holder()
+                + (data.isEmpty()
+                        ? ""
+                        : ". The copy in " + data + " stays read-only; remove it when you need it no more");
+    }
+
+    /** As it can be typed: the distributions keep it off the path. */
+    private String program() {
+        return config.postgres()
+                .flatMap(AgentConfig.PostgresConfig::binaries)
+                .map(directory -> directory.resolve("pg_ctl").toString())
+                .orElse("pg_ctl");
+    }
+}

@@ -1,0 +1,52 @@
+package io.quorate.agent.node;
+
+import io.quorate.agent.decision.Wording;
+import io.quorate.agent.loop.StatusSink;
+import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.service.ServiceNotices;
+import io.quorate.common.Operation;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Tells the service manager, too, what the loop says of this node. */
+public record ToldStatus(StatusSink agents, ServiceNotices notices, Supplier<Epoch> epoch) implements StatusSink {
+    @Override
+    public void publish(NodeStatus status, boolean atOnce) {
+        agents.publish(status, atOnce);
+        notices.status(words(status, epoch.get()));
+    }
+
+    @Override
+    public Map<NodeId, SeenStatus> others() {
+        return agents.others();
+    }
+
+    @Override
+    public boolean pausePools(long switchover, Consumer<String> phase) {
+        return agents.pausePools(switchover, phase);
+    }
+
+    /** Such as {@code primary, epoch 7} and {@code standby, streams from n2}. */
+    static String words(NodeStatus status, Epoch epoch) {
+        if (status.role() == NodeRole.WITNESS) {
+            return "witness";
+        }
+        if (status.role() == NodeRole.PRIMARY) {
+            return "primary, epoch " + epoch;
+        }
+        String role = status.role() == NodeRole.STANDBY ? "standby, " : "";
+        if (status.state() == NodeState.STREAMING) {
+            return role + "streams from " + status.upstream().map(NodeId::name).orElse("another node");
+        }
+        return role
+                + status.operation()
+                        .map(Operation::text)
+                        .orElseGet(() -> Wording.word(status.state()).replace('_', ' '));
+    }
+}

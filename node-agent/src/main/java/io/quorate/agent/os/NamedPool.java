@@ -1,0 +1,32 @@
+package io.quorate.agent.os;
+
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** A bounded pool of named threads. */
+public final class NamedPool implements AutoCloseable {
+    private static final int QUEUE_LIMIT = 1000;
+
+    private final ThreadPoolExecutor executor;
+
+    public NamedPool(String name, int threads) {
+        executor = new ThreadPoolExecutor(
+                threads,
+                threads,
+                0,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(QUEUE_LIMIT),
+                DaemonThreads.numbered(name));
+    }
+
+    public ExecutorService executor() {
+        return executor;
+    }
+
+    @Override
+    public void close() {
+        executor.shutdownNow();
+    }
+}

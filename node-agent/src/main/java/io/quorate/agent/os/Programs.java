@@ -1,0 +1,134 @@
+package io.quorate.agent.os;
+
+import java.io.File;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Runs programs to their end, each with a deadline. Their messages are in English (LC_ALL=C), because some of them are read by
+ * the agent; PG* variables of the agent's own environment are not handed on, but for those that
+ * a postmaster needs. Thread-safe.
+ */
+public final class Programs {
+    private static final int OUTPUT_LIMIT = 16 * 1024;
+    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration AFTER_KILL = Duration.ofSeconds(2);
+    /** By which the sessions of a postmaster that the system spares are not spared when memory runs out (manual, "Linux Memory Overcommit"). */
+    private static final Set<String> OF_SESSIONS = Set.of("PG_OOM_ADJUST_FILE", "PG_OOM_ADJUST_VALUE");
+
+    private final Map<String, String> ofSessions;
+
+    public Programs() {
+        this(System.getenv());
+    }
+
+    /** @param own the agent's environment, as far as it concerns sessions */
+    Programs(Map<String, String> own) {
+        ofSessions = new HashMap<>(own);
+        ofSessions.keySet().retainAll(OF_SESSIONS);
+    }
+
+    /**
+     * Runs the command and waits for its end; at the deadline it is killed with everything that it started.
+     *
+     * @throws IOException if it cannot be started
+     */
+    public ProgramRun run(List<String> command, Map<String, String> environment, Duration deadline)
+            throws IOException, InterruptedException {
+        return run(command, environment, deadline, line -> {});
+    }
+
+    /**
+     * The same for a program that writes much: each line is handed over as it comes, on a thread of its own.
+     *
+     * @throws IOException if it cannot be started
+     */
+    public ProgramRun run(
+            List<String> command, Map<String, String> environment, Duration deadline, Consumer<String> reader)
+            throws IOException, InterruptedException {
+        long end = System.nanoTime() + deadline.toNanos();
+        return run(command, environment, started -> () -> Duration.ofNanos(end - System.nanoTime()), reader);
+    }
+
+    /** Decides how long a program may run. The limit may be extended while it runs. */
+    @FunctionalInterface
+    public interface TimeLimit {
+        /** Returns a source of the remaining time for the program that has just started. It is polled twice a second. */
+        Supplier<Duration> of(ProcessHandle started);
+    }
+
+    /**
+     * Runs the command until it exits or no time remains.
+     *
+     * @throws IOException if it cannot be started
+     */
+    public ProgramRun run(
+            List<String> command, Map<String, String> environment, TimeLimit limit, Consumer<String> reader)
+            throws IOException, InterruptedException {
+        ProcessBuilder builder = builder(command, environment);
+        builder.redirectErrorStream(true);
+        Process process = builder.start();
+        OutputTail tail =
+                OutputTail.follow(process.getInputStream(), OUTPUT_LIMIT, command.get(0), new OutputLines(reader));
+        try {
+            boolean hasEnded = awaitExit(process, limit.of(process.toHandle()));
+            if (!hasEnded) {
+                kill(process);
+            }
+            boolean isReadToEnd = tail.awaitEnd(AFTER_KILL);
+            return new ProgramRun(hasEnded ? process.exitValue() : -1, tail.text(), !hasEnded, isReadToEnd);
+        } catch (InterruptedException e) {
+            kill(process);
+            throw e;
+        }
+    }
+
+    private static boolean awaitExit(Process process, Supplier<Duration> remaining) throws InterruptedException {
+        for (long left = remaining.get().toNanos();
+                left > 0;
+                left = remaining.get().toNanos()) {
+            if (process.waitFor(Math.min(left, POLL.toNanos()), TimeUnit.NANOSECONDS)) {
+                return true;
+            }
+        }
+        return !process.isAlive();
+    }
+
+    /**
+     * Starts a program that lives on by itself, its output appended to the file. As a child of this process it leaves no zombie
+     * behind while the agent lives.
+     */
+    public Process startDetached(List<String> command, Map<String, String> environment, File log) throws IOException {
+        ProcessBuilder builder = builder(command, environment);
+        builder.redirectErrorStream(true);
+        builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log));
+        return builder.start();
+    }
+
+    private ProcessBuilder builder(List<String> command, Map<String, String> environment) {
+        ProcessBuilder builder = new ProcessBuilder(command);
+        // The agent may have been started where the program's user may not be, such as root's home; all paths are
+        // absolute.
+        builder.directory(new File("/"));
+        builder.redirectInput(new File("/dev/null"));
+        builder.environment().keySet().removeIf(name -> name.startsWith("PG") || name.equals("NOTIFY_SOCKET"));
+        builder.environment().put("LC_ALL", "C");
+        builder.environment().putAll(environment);
+        builder.environment().putAll(ofSessions);
+        return builder;
+    }
+
+    /** Descendants first: pg_basebackup has a child that would go on receiving WAL. */
+    private static void kill(Process process) throws InterruptedException {
+        process.descendants().forEach(ProcessHandle::destroyForcibly);
+        process.destroyForcibly();
+        process.waitFor(AFTER_KILL.toNanos(), TimeUnit.NANOSECONDS);
+    }
+}

@@ -1,0 +1,73 @@
+package io.quorate.agent.os;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Reads a small text file that the agent has written with {@link DurableFiles}. The caller chooses the policy for damaged contents by
+ * choosing the method.
+ *
+ * <p>Under every policy, an I/O error while reading is an {@link IOException}, and so are bytes that are invalid in the charset. Use
+ * ISO 8859-1 to pass arbitrary bytes to the parser.
+ */
+public final class StateFile {
+    private StateFile() {}
+
+    /** Converts the text of a file, and throws {@link IllegalArgumentException} with the reason if the text is damaged. */
+    @FunctionalInterface
+    public interface Parser<T> {
+        T parse(String text) throws IOException;
+    }
+
+    /**
+     * Reads a file that must never be mistaken for a missing one. Returns an empty result only if the file certainly does not exist.
+     *
+     * @throws IOException if the file is damaged; the message names the file
+     */
+    public static <T> Optional<T> failIfDamaged(Path file, Charset charset, Parser<T> parser) throws IOException {
+        if (Files.notExists(file)) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(parser.parse(Files.readString(file, charset)));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(file + " was damaged: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Reads a file whose loss is safe. Returns an empty result if the file cannot be found or is damaged.
+     *
+     * @param parser returns an empty result, or throws {@link IllegalArgumentException}, if the text is damaged
+     */
+    public static <T> Optional<T> ignoreIfDamaged(Path file, Charset charset, Function<String, Optional<T>> parser)
+            throws IOException {
+        return Files.exists(file) ? parseOrIgnore(Files.readString(file, charset), parser) : Optional.empty();
+    }
+
+    /**
+     * Reads a file with one independent entry per line, and returns the intact entries in order. A file that cannot be found has none.
+     *
+     * @param parser returns an empty result, or throws {@link IllegalArgumentException}, if the line is damaged
+     */
+    public static <T> List<T> skipDamagedLines(Path file, Charset charset, Function<String, Optional<T>> parser)
+            throws IOException {
+        List<String> lines = Files.exists(file) ? Files.readAllLines(file, charset) : List.of();
+        return lines.stream()
+                .flatMap(line -> parseOrIgnore(line, parser).stream())
+                .toList();
+    }
+
+    private static <T> Optional<T> parseOrIgnore(String text, Function<String, Optional<T>> parser) {
+        try {
+            return parser.apply(text);
+        } catch (IllegalArgumentException damaged) {
+            return Optional.empty();
+        }
+    }
+}

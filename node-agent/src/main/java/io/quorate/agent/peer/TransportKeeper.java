@@ -1,0 +1,101 @@
+package io.quorate.agent.peer;
+
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.transport.OwnTransport;
+import io.quorate.agent.transport.Stage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes this agent from plaintext to TLS together with the others, then keeps the file for clusterctl on this machine at the agents that there are.
+ * Works on the thread {@code transport}.
+ */
+public final class TransportKeeper implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TransportKeeper.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+    private final OwnTransport transport;
+    private final Address self;
+    private final PeerChannels channels;
+    private final PeriodicTask task = PeriodicTask.of("transport", this::look, TransportKeeper::logFailure);
+    private final BooleanSupplier knowsMembers;
+    private boolean knewMembers;
+    private List<String> written = List.of();
+    private volatile Optional<String> problem = Optional.empty();
+
+    private TransportKeeper(OwnTransport transport, Address self, PeerChannels channels, BooleanSupplier knowsMembers) {
+        this.knowsMembers = knowsMembers;
+        this.transport = transport;
+        this.self = self;
+        this.channels = channels;
+    }
+
+    /**
+     * Where the configuration says plaintext there is nothing to do.
+     *
+     * @param knowsMembers false while this agent may have an old list: it hears from nobody who leads
+     */
+    public static TransportKeeper start(
+            OwnTransport transport, AgentConfig config, PeerChannels channels, BooleanSupplier knowsMembers) {
+        Address self = Address.parse(config.self().apiAddress());
+        TransportKeeper keeper = new TransportKeeper(transport, self, channels, knowsMembers);
+        if (!config.isPlaintext()) {
+            keeper.task.start(Duration.ZERO, INTERVAL);
+        }
+        return keeper;
+    }
+
+    /** What a person has to do about this agent. */
+    public List<String> problems() {
+        return problem.stream().toList();
+    }
+
+    private void look() throws IOException, IdentityException, InterruptedException {
+        try {
+            List<Address> others =
+                    channels.others().values().stream().map(Address::parse).toList();
+            Stage before = transport.stage();
+            // For two looks: who has just heard of a leader still applies what it has missed.
+            boolean knowsNow = knowsMembers.getAsBoolean();
+            problem = transport.goOn(others, knowsNow && knewMembers);
+            knewMembers = knowsNow;
+            if (transport.stage() != before) {
+                LOG.atInfo().log("every agent speaks TLS: nobody is taken without it any more");
+            }
+            if (transport.stage() == Stage.DONE) {
+                writeOperatorFile(others);
+            }
+        } catch (IOException | IdentityException | RuntimeException e) {
+            problem = Optional.of("what its agent needs for TLS cannot be written: " + e.getMessage());
+            throw e;
+        }
+    }
+
+    private static void logFailure(Exception e) {
+        LOG.atError().setCause(e).log("the agent's TLS could not be looked after; the next attempt follows");
+    }
+
+    private void writeOperatorFile(List<Address> others) throws IOException, IdentityException {
+        List<String> endpoints = Stream.concat(Stream.of(self), others.stream())
+                .map(Address::toString)
+                .toList();
+        if (!endpoints.equals(written)) {
+            transport.writeOperatorFile(endpoints);
+            written = endpoints;
+        }
+    }
+
+    @Override
+    public void close() {
+        task.close();
+    }
+}

@@ -1,0 +1,77 @@
+package io.quorate.agent.pki;
+
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.pki.Caller.Role;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** What a node's PostgreSQL shows to who connects by TLS. */
+public final class ServerCertificate {
+    /** The first one in a file is the server's own; before it there may be a key. */
+    private static final Pattern FIRST = Pattern.compile(
+            "-----BEGIN (?:X509 )?CERTIFICATE-----([A-Za-z0-9+/=\\s]+)-----END (?:X509 )?CERTIFICATE-----");
+
+    /** Signatures that name no digest: Ed25519, Ed448, ML-DSA and SLH-DSA. */
+    private static final Pattern WITHOUT_DIGEST =
+            Pattern.compile("1\\.3\\.101\\.11[23]|2\\.16\\.840\\.1\\.101\\.3\\.4\\.3\\.(1[789]|2[0-9]|3[01])");
+
+    private ServerCertificate() {}
+
+    /**
+     * Whether passwords by SCRAM let nobody in with this certificate. Channel binding takes the digest that the certificate was signed with (RFC
+     * 5929, 4.1), and where there is none libpq and PostgreSQL end the connection. False for what cannot be read: PostgreSQL says that itself.
+     */
+    public static boolean shutsOut(Path file) {
+        return read(file)
+                .filter(certificate ->
+                        WITHOUT_DIGEST.matcher(certificate.getSigAlgOID()).matches())
+                .isPresent();
+    }
+
+    /** Returns the server's own certificate in this file, or nothing if it cannot be read. */
+    public static Optional<X509Certificate> read(Path file) {
+        try {
+            Matcher first = FIRST.matcher(Files.isRegularFile(file) ? RawText.read(file) : "");
+            if (!first.find()) {
+                return Optional.empty();
+            }
+            byte[] content = Base64.getMimeDecoder().decode(first.group(1));
+            return Optional.of((X509Certificate)
+                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(content)));
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException unreadable) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * A key and a certificate that no authority vouches for, as text for one file. It is enough between nodes: there the password proves who is at
+     * the other end.
+     */
+    public static String spare(String cluster, String node) {
+        try {
+            KeyPair nobody = Certificates.newKeys();
+            KeyPair keys = Certificates.newKeys();
+            X509Certificate certificate = Certificates.issued(
+                    new Caller(cluster, Role.NODE, node),
+                    List.of(),
+                    Certificates.NEVER,
+                    keys.getPublic(),
+                    Certificates.authority(nobody, "Nobody"),
+                    nobody.getPrivate());
+            return KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every JDK makes keys on this curve", e);
+        }
+    }
+}

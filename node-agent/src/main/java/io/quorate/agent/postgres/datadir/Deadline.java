@@ -1,0 +1,153 @@
+package io.quorate.agent.postgres.datadir;
+
+import io.quorate.agent.os.ProcessWork;
+import io.quorate.agent.os.Progress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Limits how long an operation may continue, on the monotonic clock. A deadline is either fixed ({@link #in}) or is extended for as long as the
+ * operation makes progress ({@link #afterStall}). Thread-safe.
+ */
+public final class Deadline {
+    private static final Duration USUAL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
+
+    private final Duration length;
+    private final Optional<Progress> progress;
+    private final Consumer<ProcessHandle> onProgramStart;
+    private final Optional<Deadline> parent;
+    private volatile long endNanos;
+    private long nextMeasurementNanos;
+    private Optional<?> lastValue = Optional.empty();
+
+    private Deadline(
+            Duration length,
+            Optional<Progress> progress,
+            Consumer<ProcessHandle> onProgramStart,
+            Optional<Deadline> parent) {
+        this.parent = parent;
+        this.onProgramStart = onProgramStart;
+        this.length = length;
+        this.progress = progress;
+        this.nextMeasurementNanos = System.nanoTime();
+        this.endNanos = nextMeasurementNanos + length.toNanos();
+    }
+
+    public static Deadline in(Duration duration) {
+        return new Deadline(duration, Optional.empty(), started -> {}, Optional.empty());
+    }
+
+    /**
+     * Returns a deadline that passes when the measured value has not changed for the given time. The value is measured, at most twice a second,
+     * by whichever thread asks for the remaining time, so a caller must poll the deadline instead of sleeping for all of {@link #remaining}.
+     * {@link #await}, {@link PostgresPrograms} and {@code ServerSession.executeLong} do that.
+     */
+    public static Deadline afterStall(Duration limit, Progress progress) {
+        return new Deadline(limit, Optional.of(progress), started -> {}, Optional.empty());
+    }
+
+    /**
+     * Returns a new deadline of the same length that starts now and is also extended by the given progress. That progress extends this deadline
+     * too, so the steps after a long one still have their time.
+     */
+    public Deadline extendedBy(Progress more) {
+        Progress combined = progress.map(own -> own.or(more)).orElse(more);
+        return new Deadline(length, Optional.of(combined), onProgramStart, Optional.of(this));
+    }
+
+    /** Returns a fixed deadline of the same length that starts now. */
+    public Deadline restarted() {
+        return in(length);
+    }
+
+    /**
+     * Returns a deadline for an operation that mainly runs programs. It passes when the program that {@link PostgresPrograms} runs with it, and
+     * all processes that this program has started, have done no work for the given time: see {@link ProcessWork}.
+     */
+    public static Deadline afterIdleProgram(Duration limit) {
+        AtomicReference<Optional<ProcessHandle>> program = new AtomicReference<>(Optional.empty());
+        Progress work = new ProcessWork(() ->
+                Objects.requireNonNull(program.get()).map(ProcessWork::treeOf).orElse(List.of()));
+        return new Deadline(limit, Optional.of(work), started -> program.set(Optional.of(started)), Optional.empty());
+    }
+
+    /** Applies this deadline to a program that has just started. */
+    Supplier<Duration> limit(ProcessHandle program) {
+        onProgramStart.accept(program);
+        return this::remaining;
+    }
+
+    /** Returns the time that is left if there is no further progress; zero when the deadline has passed. */
+    public Duration remaining() {
+        progress.ifPresent(this::measure);
+        return Duration.ofNanos(Math.max(0, endNanos - System.nanoTime()));
+    }
+
+    private synchronized void measure(Progress measured) {
+        if (System.nanoTime() - nextMeasurementNanos < 0) {
+            return;
+        }
+        Optional<?> value = measured.measure();
+        long now = System.nanoTime();
+        nextMeasurementNanos = now + measurementIntervalNanos();
+        if (value.isPresent() && !value.equals(lastValue)) {
+            lastValue = value;
+            extendTo(now + length.toNanos());
+        }
+    }
+
+    private void extendTo(long end) {
+        endNanos = end;
+        parent.ifPresent(outer -> outer.extendTo(end));
+    }
+
+    /** A measurement may scan {@code /proc}, so long limits are measured less often. */
+    private long measurementIntervalNanos() {
+        long usual = Math.min(USUAL_INTERVAL.toNanos(), length.toNanos() / 10);
+        return Math.max(usual, Math.min(LONGEST_INTERVAL.toNanos(), length.toNanos() / 600));
+    }
+
+    public boolean hasPassed() {
+        return remaining().isZero();
+    }
+
+    /** Returns a fixed deadline: this one as it stands now, or the limit from now on, whichever comes first. */
+    public Deadline atMost(Duration limit) {
+        Duration left = remaining();
+        return in(left.compareTo(limit) <= 0 ? left : limit);
+    }
+
+    /** Describes a deadline that has passed, for the end of a message: "within 30 s" or "and made no progress for 30 s". */
+    public String describe() {
+        return (progress.isPresent() ? "and made no progress for " : "within ") + length.toSeconds() + " s";
+    }
+
+    /** Whole seconds, rounded up and at least 1: the unit of pgjdbc's time-outs, where 0 would mean none. */
+    public int remainingSeconds() {
+        return (int) Math.max(
+                1, Math.min(Integer.MAX_VALUE, remaining().plusMillis(999).toSeconds()));
+    }
+
+    /** Asks again and again until the answer is yes. */
+    public void await(String what, Duration interval, Condition condition)
+            throws OperationFailed, InterruptedException {
+        while (!condition.holds()) {
+            if (hasPassed()) {
+                throw new OperationFailed("the deadline passed while waiting " + what);
+            }
+            Thread.sleep(Math.max(1, Math.min(interval.toMillis(), remaining().toMillis())));
+        }
+    }
+
+    /** See {@link #await}. */
+    @FunctionalInterface
+    public interface Condition {
+        boolean holds() throws OperationFailed, InterruptedException;
+    }
+}

@@ -1,0 +1,145 @@
+package io.quorate.agent.postgres.datadir;
+
+import io.quorate.agent.observation.BackupReport;
+import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.os.Progress;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** What people should know of this server and no operation has failed of, by topic. Thread-safe. */
+public final class Problems {
+    private static final Duration FOR_A_WHILE = Duration.ofMinutes(10);
+
+    private final Map<String, List<Remark>> byTopic = new TreeMap<>();
+    private final Map<Remark, Deadline> past = new LinkedHashMap<>();
+    private final Map<Remark, Deadline> pastNotes = new LinkedHashMap<>();
+    private final Map<String, List<Remark>> notes = new TreeMap<>();
+    private Optional<Remark> complaint = Optional.empty();
+    private boolean restartWaits;
+    private BackupReport backups = BackupReport.NONE;
+
+    /** Replaces what was said about the topic; an empty list takes it back. */
+    public synchronized void report(String topic, List<Remark> problems) {
+        byTopic.put(topic, List.copyOf(problems));
+    }
+
+    /** Replaces the problems of the topic with problems that all have the same code. */
+    public void report(String topic, ProblemCode code, List<String> texts) {
+        report(topic, texts.stream().map(code::remark).toList());
+    }
+
+    /** Returns what was last reported about the topic. */
+    public synchronized List<String> reported(String topic) {
+        return byTopic.getOrDefault(topic, List.of()).stream().map(Remark::text).toList();
+    }
+
+    /** It is over, and whoever did it may look here for what has become of it: told for ten minutes. */
+    public synchronized void tellForAWhile(Remark what) {
+        past.put(what, Deadline.in(FOR_A_WHILE));
+    }
+
+    /** The same of what harms nobody. */
+    public synchronized void note(String topic, List<Remark> remarks) {
+        notes.put(topic, List.copyOf(remarks));
+    }
+
+    /** Replaces the notes of the topic with notes that all have the same code. */
+    public void note(String topic, ProblemCode code, List<String> texts) {
+        note(topic, texts.stream().map(code::remark).toList());
+    }
+
+    /** Starts to show the progress of a long operation as a note in {@code clusterctl status}. Closing the result removes the note. */
+    public ProgressNote progressOf(String operation) {
+        return new ProgressNote(operation);
+    }
+
+    /** Shows the progress of one operation, as in "checkpoint in progress for 12 s: 180 MB written". Operations of under a second stay hidden. */
+    public final class ProgressNote implements AutoCloseable {
+        private final String operation;
+        private final long startNanos = System.nanoTime();
+        private boolean isClosed;
+
+        private ProgressNote(String operation) {
+            this.operation = operation;
+        }
+
+        /** Replaces the detail. May be called from any thread. */
+        public synchronized void show(String detail) {
+            long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
+            if (seconds > 0 && !isClosed) {
+                note(
+                        topic(),
+                        ProblemCode.OPERATION_IN_PROGRESS,
+                        List.of(operation + " in progress for " + seconds + " s: " + detail));
+            }
+        }
+
+        /** Returns the same measure, which also updates this note whenever a deadline polls it. */
+        public Progress showing(Progress progress, Supplier<String> detail) {
+            return () -> {
+                Optional<?> value = progress.measure();
+                show(detail.get());
+                return value;
+            };
+        }
+
+        @Override
+        public synchronized void close() {
+            isClosed = true;
+            note(topic(), List.of());
+        }
+
+        /** Sorts before other topics, because a status carries only a limited number of notes. */
+        private String topic() {
+            return " " + operation;
+        }
+    }
+
+    /** As {@link #tellForAWhile}, of what harms nobody. */
+    public synchronized void noteForAWhile(Remark what) {
+        pastNotes.put(what, Deadline.in(FOR_A_WHILE));
+    }
+
+    /** Why the server does not stream, in its own words; empty when it does, or says nothing. */
+    public synchronized void complain(Optional<Remark> words) {
+        complaint = words;
+    }
+
+    public synchronized void restartWaits(boolean isSo) {
+        restartWaits = isSo;
+    }
+
+    public synchronized void backups(BackupReport report) {
+        backups = report;
+    }
+
+    public synchronized List<String> all() {
+        return Stream.concat(problems(), notes()).map(Remark::text).toList();
+    }
+
+    public synchronized Remarks remarks() {
+        return new Remarks(complaint, problems().toList(), notes().toList(), restartWaits, backups);
+    }
+
+    private Stream<Remark> problems() {
+        past.values().removeIf(Deadline::hasPassed);
+        return Stream.concat(texts(byTopic), past.keySet().stream());
+    }
+
+    private Stream<Remark> notes() {
+        pastNotes.values().removeIf(Deadline::hasPassed);
+        return Stream.concat(texts(notes), pastNotes.keySet().stream());
+    }
+
+    private static Stream<Remark> texts(Map<String, List<Remark>> topics) {
+        return topics.values().stream().flatMap(List::stream);
+    }
+}

@@ -1,0 +1,80 @@
+package io.quorate.agent.postgres.datadir;
+
+/**
+ * Builds the startup options of every session that the agent or one of its programs opens. Startup options take precedence over the settings of the
+ * server, the database and the role, so none of those can break such a session. A parameter that the server does not know, or that the role may not
+ * set, is a fatal error; the options therefore depend on the version and on the role. Pure.
+ */
+public final class SessionOptions {
+    /**
+     * Any role may set these in every supported version. No statement waits for synchronous standbys, because it may be the one that lets them
+     * connect. A standby refuses every statement of a serializable session. A library for every session may be missing on this node.
+     */
+    private static final String OF_ANY_ROLE = "-c search_path=pg_catalog -c default_transaction_read_only=off"
+            + " -c default_transaction_isolation=read\\ committed -c synchronous_commit=local -c role=none"
+            + " -c local_preload_libraries= -c exit_on_error=off"
+            + " -c standard_conforming_strings=on -c jit=off -c max_parallel_workers_per_gather=0"
+            + " -c idle_in_transaction_session_timeout=0 -c lock_timeout=0";
+
+    /**
+     * The agent's statements are kept out of the server log and of pg_stat_statements; without that library the parameter is an unused placeholder.
+     * Each check of the configuration, one every few seconds, would otherwise log every optional file that is missing.
+     */
+    private static final String OF_SUPERUSER = " -c session_preload_libraries= -c temp_file_limit=-1"
+            + " -c log_statement=none -c log_duration=off -c log_min_duration_statement=-1 -c log_min_messages=fatal"
+            + " -c pg_stat_statements.track=none";
+
+    private static final String NO_STATEMENT_TIMEOUT = " -c statement_timeout=0";
+
+    /** The JDBC driver sets the encoding and the date style itself; libpq does not. SQL_ASCII turns conversion off, so that it cannot fail. */
+    private static final String OF_PROGRAM =
+            NO_STATEMENT_TIMEOUT + " -c client_encoding=SQL_ASCII -c DateStyle=ISO,MDY -c client_min_messages=warning";
+
+    /** The agent reads the messages of programs, and a damaged page must be an error in a dump or a verification. */
+    private static final String OF_SUPERUSER_PROGRAM =
+            " -c lc_messages=C -c zero_damaged_pages=off -c ignore_checksum_failure=off";
+
+    /** Up to version 14 a replication session also loads the libraries for every session. */
+    public static final String FOR_REPLICATION = "-c session_preload_libraries= -c local_preload_libraries=";
+
+    /** For a session of the replication role with another node, whose version is unknown until it has begun: see {@link #afterLogin}. */
+    public static final String FOR_UPSTREAM = OF_ANY_ROLE + NO_STATEMENT_TIMEOUT;
+
+    private static final int WITH_IDLE_SESSION_TIMEOUT = 14;
+    private static final int WITH_TRANSACTION_TIMEOUT = 17;
+    private static final int WITH_LOGIN_TRIGGERS = 17;
+
+    private SessionOptions() {}
+
+    /** Returns the options of the agent's own superuser sessions, to which the caller adds {@link #limit}. */
+    public static String of(int majorVersion) {
+        return OF_ANY_ROLE
+                + OF_SUPERUSER
+                + timeouts(majorVersion)
+                + (majorVersion >= WITH_LOGIN_TRIGGERS ? " -c event_triggers=off" : "");
+    }
+
+    /** Returns {@code PGOPTIONS} for a program that connects as a superuser. */
+    static String ofSuperuserProgram(int majorVersion) {
+        return of(majorVersion) + OF_PROGRAM + OF_SUPERUSER_PROGRAM;
+    }
+
+    /** Returns {@code PGOPTIONS} for a program that connects as the replication role. */
+    static String ofReplicationProgram(int majorVersion) {
+        return OF_ANY_ROLE + timeouts(majorVersion) + OF_PROGRAM;
+    }
+
+    /** Returns the statements that complete {@link #FOR_UPSTREAM} once the server's version is known; an empty string if none are needed. */
+    public static String afterLogin(int majorVersion) {
+        return timeouts(majorVersion).replaceAll(" -c (\\S+)", "SET $1;");
+    }
+
+    private static String timeouts(int majorVersion) {
+        return (majorVersion >= WITH_TRANSACTION_TIMEOUT ? " -c transaction_timeout=0" : "")
+                + (majorVersion >= WITH_IDLE_SESSION_TIMEOUT ? " -c idle_session_timeout=0" : "");
+    }
+
+    public static String limit(Deadline deadline) {
+        return " -c statement_timeout=" + Math.max(1, deadline.remaining().toMillis());
+    }
+}

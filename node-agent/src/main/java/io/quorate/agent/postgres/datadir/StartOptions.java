@@ -1,0 +1,87 @@
+package io.quorate.agent.postgres.datadir;
+
+import io.quorate.agent.os.RawText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * What a server was last started with: PostgreSQL notes it in {@code postmaster.opts}, each argument in quotes and nothing escaped. Such settings
+ * win over those of all files. Raw.
+ */
+public final class StartOptions {
+    /** The directory in which it looked for its configuration, among the settings. */
+    public static final String DIRECTORY = "-D";
+
+    /** Letters that a value follows (src/backend/postmaster/postmaster.c). Without a name: they are for its developers. */
+    private static final Map<String, String> WITH_VALUE = Map.ofEntries(
+            Map.entry("D", DIRECTORY),
+            Map.entry("B", "shared_buffers"),
+            Map.entry("N", "max_connections"),
+            Map.entry("S", "work_mem"),
+            Map.entry("h", "listen_addresses"),
+            Map.entry("k", "unix_socket_directories"),
+            Map.entry("p", "port"),
+            Map.entry("C", ""),
+            Map.entry("d", ""),
+            Map.entry("f", ""),
+            Map.entry("r", ""),
+            Map.entry("t", ""),
+            Map.entry("W", ""));
+
+    private static final Map<String, String> ALONE =
+            Map.of("F", "fsync=off", "l", "ssl=on", "i", "listen_addresses=*", "e", "datestyle=euro");
+
+    private final Map<String, String> settings = new TreeMap<>();
+
+    private StartOptions() {}
+
+    /** By name, in lower case; empty when no server has run there. */
+    public static Map<String, String> read(Path file) throws IOException {
+        StartOptions options = new StartOptions();
+        String text = Files.exists(file) ? RawText.read(file).stripTrailing() : "";
+        int first = text.indexOf(" \"");
+        if (first >= 0 && text.endsWith("\"")) {
+            Iterator<String> words = List.of(
+                            text.substring(first + 2, text.length() - 1).split("\" \"", -1))
+                    .iterator();
+            while (words.hasNext()) {
+                options.take(words.next(), words);
+            }
+        }
+        return options.settings;
+    }
+
+    private void take(String word, Iterator<String> next) {
+        if (word.startsWith("--")) {
+            set(word.substring(2));
+            return;
+        }
+        for (int at = 1; at < word.length(); at++) {
+            String letter = word.substring(at, at + 1);
+            String name = WITH_VALUE.get(letter);
+            if (name != null || letter.equals("c")) {
+                String rest = word.substring(at + 1);
+                String value = rest.isEmpty() && next.hasNext() ? next.next() : rest;
+                set(name == null ? value : name + "=" + value);
+                return;
+            }
+            set(ALONE.getOrDefault(letter, ""));
+        }
+    }
+
+    private void set(String assignment) {
+        int end = assignment.indexOf('=');
+        if (end > 0) {
+            String name = assignment.substring(0, end);
+            settings.put(
+                    name.equals(DIRECTORY) ? name : name.replace('-', '_').toLowerCase(Locale.ROOT),
+                    assignment.substring(end + 1));
+        }
+    }
+}

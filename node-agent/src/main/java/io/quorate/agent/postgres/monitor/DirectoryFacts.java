@@ -1,0 +1,70 @@
+package io.quorate.agent.postgres.monitor;
+
+import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.observation.ReceiverState;
+import io.quorate.agent.observation.Replication;
+import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.observation.ServerProcess;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Incarnation;
+import io.quorate.consensus.model.WalPosition;
+import java.util.Optional;
+
+/** What the files tell, whatever the server does. */
+record DirectoryFacts(
+        DataDirectory dataDirectory,
+        Optional<Long> systemIdentifier,
+        Optional<Incarnation> incarnation,
+        boolean fenceStands,
+        String version) {
+
+    /** Those of the last look that has ended. */
+    static DirectoryFacts of(ServerObservation known) {
+        return new DirectoryFacts(
+                known.dataDirectory(),
+                known.systemIdentifier(),
+                known.incarnation(),
+                known.fenceStands(),
+                known.version());
+    }
+
+    /** See {@link ServerObservation#repeating}. */
+    ServerObservation stale(ServerObservation known, boolean admitsClients) {
+        return with(known.process(), known.postmaster(), known.position(), known.receiver())
+                .repeating(known, admitsClients);
+    }
+
+    /** Nothing is known but this. */
+    ServerObservation with(
+            ServerProcess process, Optional<Long> postmaster, Optional<WalPosition> position, ReceiverState receiver) {
+        return with(process, postmaster, position, receiver, Epoch.NONE, false, false);
+    }
+
+    ServerObservation with(
+            ServerProcess process,
+            Optional<Long> postmaster,
+            Optional<WalPosition> position,
+            ReceiverState receiver,
+            Epoch epoch,
+            boolean admitsClients,
+            boolean writesHang) {
+        return new ServerObservation(
+                dataDirectory,
+                process,
+                postmaster,
+                systemIdentifier,
+                incarnation,
+                position,
+                Optional.empty(),
+                receiver,
+                false,
+                epoch,
+                Replication.NONE,
+                fenceStands,
+                false,
+                Optional.empty(),
+                admitsClients,
+                writesHang,
+                version);
+    }
+}

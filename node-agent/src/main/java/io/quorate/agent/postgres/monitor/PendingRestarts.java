@@ -1,0 +1,100 @@
+package io.quorate.agent.postgres.monitor;
+
+import io.quorate.agent.postgres.ServerFigures.PendingRestart;
+import io.quorate.agent.postgres.config.RequiredMinimums;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.TextOfFile;
+import io.quorate.agent.postgres.repair.PreloadedLibraries;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.slots.SlotCopies;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Which parameters of a running server are others than its files say, because they take effect at a start only. What was raised for this
+ * start, and libraries that it had to do without, are among them, though PostgreSQL does not say so.
+ */
+public final class PendingRestarts {
+    private static final String QUERY = "SELECT s.name, "
+            + TextOfFile.bytes("current_setting(s.name)") + ", "
+            + TextOfFile.bytes(
+                    "COALESCE((SELECT f.setting FROM pg_file_settings f WHERE lower(f.name) = lower(s.name) AND NOT f."
+                            + RequiredMinimums.FROM_HERE + " ORDER BY f.seqno DESC LIMIT 1),"
+                            + " CASE WHEN s.setting = s.boot_val THEN current_setting(s.name) WHEN s.unit IS NULL THEN s.boot_val"
+                            + " ELSE 'PostgreSQL''s default' END)")
+            + " FROM pg_settings s WHERE (s.pending_restart OR s." + RequiredMinimums.FROM_HERE
+            + " OR (s.source = 'command line' AND s.name = '" + PreloadedLibraries.AT_START
+            + "')) AND s.name <> 'hot_standby' ORDER BY s.name";
+
+    private static final String TOPIC = "waits for a restart";
+
+    private final PostgresPrograms programs;
+    private final ServerFiles files;
+
+    public PendingRestarts(PostgresPrograms programs, ServerFiles files) {
+        this.programs = programs;
+        this.files = files;
+    }
+
+    public List<PendingRestart> of(ServerSession session, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        List<PendingRestart> pending = new ArrayList<>(session.rows(QUERY).stream()
+                .map(PendingRestarts::read)
+                .filter(setting -> !setting.running().equals(setting.configured()))
+                .toList());
+        List<String> staged = SlotCopies.staged(files);
+        if (!staged.isEmpty() && session.isTrue("SELECT pg_is_in_recovery()")) {
+            staged.forEach(slot -> pending.add(new PendingRestart("slot " + slot, "missing", "copied", false)));
+        }
+        Map<String, String> numbers = new HashMap<>();
+        pending.stream()
+                .filter(setting -> setting.configured().matches("[0-9]{1,9}"))
+                .forEach(setting -> numbers.put(setting.parameter(), setting.configured()));
+        if (numbers.isEmpty()) {
+            return pending;
+        }
+        Set<String> required = RequiredMinimums.above(numbers, programs.controlData(files.data(), deadline))
+                .keySet();
+        return pending.stream()
+                .map(setting -> required.contains(setting.parameter()) ? setting.afterPrimary() : setting)
+                .toList();
+    }
+
+    /** Has the status say it, whoever has changed them: in the settings of all nodes, in the node's own file, or by ALTER SYSTEM. */
+    public void tell(ServerSession session, Problems problems, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        List<PendingRestart> pending = of(session, deadline);
+        problems.restartWaits(!pending.isEmpty());
+        List<Remark> sentences = new ArrayList<>();
+        for (PendingRestart setting : pending) {
+            // What keeps it from starting is told already, and a restart is no remedy for that.
+            if (!setting.parameter().equals(PreloadedLibraries.AT_START)
+                    || (PreloadedLibraries.obstaclesToStart(session).isEmpty()
+                            && PreloadedLibraries.passedOver(session).isEmpty())) {
+                sentences.add(
+                        ProblemCode.RESTART_PENDING.remark(setting.toString()).withPublicValue(setting.parameter()));
+            }
+        }
+        problems.report(TOPIC, sentences);
+    }
+
+    private static PendingRestart read(List<Optional<String>> row) {
+        return new PendingRestart(
+                row.get(0).orElse(""),
+                TextOfFile.read(row.get(1)).orElse(""),
+                TextOfFile.read(row.get(2)).orElse(""),
+                false);
+    }
+}

@@ -1,0 +1,91 @@
+package io.quorate.agent.postgres.monitor;
+
+import io.quorate.agent.postgres.ServerFigures;
+import io.quorate.agent.postgres.config.AppliedSettings;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Asks this node's server for what people watch, in a session made for each question: neither a look nor an operation waits for it.
+ * Thread-safe.
+ */
+public final class ServerCheckup {
+    /** An end of the WAL that is here, in recovery and out of it. */
+    private static final String END = "CASE WHEN pg_is_in_recovery()"
+            + " THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_lsn() END";
+
+    private static final String SLOTS = "SELECT slot_name, active,"
+            + " CASE WHEN restart_lsn IS NOT NULL THEN greatest(0, pg_wal_lsn_diff(" + END
+            + ", restart_lsn))::bigint END,"
+            + " COALESCE(wal_status = 'lost', false)"
+            + " FROM pg_replication_slots ORDER BY slot_name";
+
+    /** Only with archive_mode "always" a standby archives; what it failed with as a primary is of no interest then. */
+    private static final String ARCHIVER = "SELECT current_setting('archive_mode') = 'always'"
+            + " OR current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery(),"
+            + " (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'),"
+            + " last_failed_time IS NOT NULL AND last_failed_time > COALESCE(last_archived_time, '-infinity'),"
+            + " last_failed_wal"
+            + " FROM pg_stat_archiver";
+
+    private final ServerContext on;
+
+    public ServerCheckup(ServerContext on) {
+        this.on = on;
+    }
+
+    /**
+     * Blocks, at most until the limit, rounded up to a second.
+     *
+     * @throws IOException when the server does not answer; the message is for people
+     */
+    public ServerFigures ask(Duration limit) throws IOException {
+        Deadline deadline = Deadline.in(limit);
+        try (ServerSession session = on.sessions().open(deadline)) {
+            return new ServerFigures(
+                    slots(session),
+                    archiver(session),
+                    new ServerFigures.Configuration(
+                            AppliedSettings.inForce(session),
+                            AppliedSettings.refusal(on),
+                            new PendingRestarts(on.programs(), on.files()).of(session, deadline)));
+        } catch (SQLException e) {
+            throw new IOException("PostgreSQL does not answer: " + e.getMessage(), e);
+        } catch (OperationFailed e) {
+            throw new IOException(e.getMessage(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while PostgreSQL was asked", e);
+        }
+    }
+
+    private static List<ServerFigures.Slot> slots(ServerSession session) throws SQLException {
+        List<ServerFigures.Slot> slots = new ArrayList<>();
+        for (List<Optional<String>> row : session.rows(SLOTS)) {
+            slots.add(new ServerFigures.Slot(
+                    row.get(0).orElse(""), isTrue(row.get(1)), row.get(2).map(Long::valueOf), isTrue(row.get(3))));
+        }
+        return slots;
+    }
+
+    private static ServerFigures.Archiver archiver(ServerSession session) throws SQLException {
+        List<Optional<String>> row = session.row(ARCHIVER);
+        return new ServerFigures.Archiver(
+                isTrue(row.get(0)),
+                row.get(1).map(Long::valueOf).orElse(0L),
+                isTrue(row.get(2)),
+                row.get(3).orElse(""));
+    }
+
+    private static boolean isTrue(Optional<String> value) {
+        return value.filter("t"::equals).isPresent();
+    }
+}

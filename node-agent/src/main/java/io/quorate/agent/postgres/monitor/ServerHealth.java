@@ -1,0 +1,131 @@
+package io.quorate.agent.postgres.monitor;
+
+import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.os.LockFile;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.health.HealthProbe;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the latest result of the {@link HealthProbe}, and reports the state as unknown when that result is old. One thread polls; {@link
+ * #report} may be called from any thread and never blocks.
+ */
+public final class ServerHealth implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerHealth.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** Applies while each probe costs a backend, or leaves a refusal in the server log. */
+    private static final Duration INTERVAL_WITHOUT_SESSION = Duration.ofSeconds(4);
+
+    private static final Duration STALE = Duration.ofSeconds(20);
+    private static final String NO_ANSWER = "the server or one of its disks does not respond";
+
+    private final ServerContext on;
+    private final LongSupplier nanoTime;
+    private Optional<String> serverRun = Optional.empty();
+    private HealthProbe probe;
+    private long nextProbe;
+    private long nextSpaceCheck;
+    private volatile Result latest;
+    private volatile List<HealthIssue> lowSpace = List.of();
+
+    private record Result(HealthReport report, long at, String failure) {}
+
+    public ServerHealth(ServerContext on, LongSupplier nanoTime) {
+        this.on = on;
+        this.nanoTime = nanoTime;
+        this.probe = new HealthProbe(on, nanoTime);
+        long now = nanoTime.getAsLong();
+        this.nextProbe = now;
+        this.nextSpaceCheck = now;
+        this.latest = new Result(HealthReport.UNCHECKED, now, NO_ANSWER);
+    }
+
+    /**
+     * Runs the checks that are due. A server that has just started is checked at once.
+     *
+     * @param mayConnect false while the server is left to the operator
+     */
+    public void poll(boolean mayConnect) {
+        try {
+            Optional<String> running = mayConnect ? runningServer() : Optional.empty();
+            if (running.isEmpty() || !running.equals(serverRun)) {
+                forgetServer();
+                serverRun = running;
+            }
+            if (running.isPresent() && nanoTime.getAsLong() - nextProbe >= 0) {
+                runProbe();
+            }
+        } catch (IOException | SQLException | RuntimeException e) {
+            LOG.atDebug().setCause(e).log("could not check the state of PostgreSQL");
+            latest = new Result(latest.report(), latest.at(), String.valueOf(e.getMessage()));
+        }
+        checkSpace();
+    }
+
+    /** Identifies the postmaster by the PID and the start time in its lock file; returns nothing unless it accepts connections. */
+    private Optional<String> runningServer() throws IOException {
+        return LockFile.read(on.files().data())
+                .filter(file -> file.status()
+                        .filter(status -> !status.equals("starting") && !status.equals("stopping"))
+                        .isPresent())
+                .filter(file -> file.pid().flatMap(ProcessHandle::of).isPresent())
+                .map(file -> file.lines().get(0) + " " + file.lines().get(2));
+    }
+
+    private void forgetServer() {
+        probe.close();
+        probe = new HealthProbe(on, nanoTime);
+        nextProbe = nanoTime.getAsLong();
+        latest = new Result(HealthReport.UNCHECKED, nextProbe, NO_ANSWER);
+    }
+
+    private void runProbe() throws IOException, SQLException {
+        try {
+            latest = new Result(probe.run(), nanoTime.getAsLong(), NO_ANSWER);
+        } finally {
+            nextProbe = nanoTime.getAsLong() + (probe.hasSession() ? INTERVAL : INTERVAL_WITHOUT_SESSION).toNanos();
+        }
+    }
+
+    private void checkSpace() {
+        if (nanoTime.getAsLong() - nextSpaceCheck < 0) {
+            return;
+        }
+        nextSpaceCheck = nanoTime.getAsLong() + INTERVAL.toNanos();
+        try {
+            lowSpace = HealthProbe.lowSpace(on);
+        } catch (IOException | RuntimeException e) {
+            lowSpace = List.of(HealthCondition.CHECK_FAILED.issue("could not measure disk space: " + e.getMessage()));
+        }
+    }
+
+    /** Keeps the issues of an old result, because nothing has shown that they are resolved. */
+    public HealthReport report() {
+        Result result = latest;
+        HealthReport report = result.report()
+                .and(lowSpace)
+                .and(on.problems().reported(FileMistakes.TOPIC).stream()
+                        .map(HealthCondition.CONFIGURATION_INVALID::issue)
+                        .toList());
+        return nanoTime.getAsLong() - result.at() < STALE.toNanos()
+                ? report
+                : report.and(List.of(HealthCondition.CHECK_FAILED.issue(
+                        "no check has succeeded for " + STALE.toSeconds() + " s: " + result.failure())));
+    }
+
+    /** Must be called by the polling thread. */
+    @Override
+    public void close() {
+        probe.close();
+    }
+}

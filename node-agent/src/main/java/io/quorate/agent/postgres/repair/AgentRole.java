@@ -1,0 +1,40 @@
+package io.quorate.agent.postgres.repair;
+
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * {@link ServerSessions#AGENT_ROLE}: made where it is missing, and put right where somebody took its rights. Written on a primary; the standbys
+ * get it by WAL.
+ */
+final class AgentRole {
+    private static final String LOOK = "SELECT rolsuper AND rolcanlogin, NOT rolsuper AND (EXISTS"
+            + " (SELECT FROM pg_auth_members WHERE roleid = pg_authid.oid) OR EXISTS (SELECT FROM pg_shdepend"
+            + " WHERE refclassid = 'pg_authid'::regclass AND refobjid = pg_authid.oid AND deptype = 'o'))"
+            + " FROM pg_authid WHERE rolname = ?";
+
+    private static final String RIGHTS = ServerSessions.AGENT_ROLE + " SUPERUSER LOGIN PASSWORD NULL";
+
+    private AgentRole() {}
+
+    /**
+     * Empty when nothing is. One that is no superuser and has members, or owns something, is somebody's: his members, and whoever may call his
+     * functions, would become superusers. So it stays as it is.
+     */
+    static Optional<Repair> missing(ServerSession session) throws SQLException {
+        List<List<Optional<String>>> found = session.rows(LOOK, ServerSessions.AGENT_ROLE);
+        if (found.isEmpty()) {
+            return Optional.of(
+                    new Repair("role " + ServerSessions.AGENT_ROLE + " (it was missing)", "CREATE ROLE " + RIGHTS));
+        }
+        boolean isRight = found.get(0).get(0).equals(Optional.of("t"));
+        boolean isSomebodys = found.get(0).get(1).equals(Optional.of("t"));
+        return isRight || isSomebodys
+                ? Optional.empty()
+                : Optional.of(new Repair(
+                        "role " + ServerSessions.AGENT_ROLE + " (LOGIN, SUPERUSER)", "ALTER ROLE " + RIGHTS));
+    }
+}

@@ -1,0 +1,133 @@
+package io.quorate.agent.postgres.repair;
+
+import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.Secrets;
+import io.quorate.agent.postgres.session.ServerSession;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The roles, the rights and the database that the cluster needs. What the nodes themselves work with is put right whenever somebody has
+ * changed it; the application's role and database are made once, and are their owner's from then on. Not thread-safe.
+ */
+public final class ClusterRoles {
+    /** A role that is made is granted its rights in the second one. */
+    private static final int ROUNDS = 2;
+
+    private final ServerConfig settings;
+    private final Secrets secrets;
+    /** The stored password that was last found to be the nodes', with that: to tell it takes thousands of hashes. */
+    private String matching = "";
+
+    public ClusterRoles(ServerConfig settings, Secrets secrets) {
+        this.settings = settings;
+        this.secrets = secrets;
+    }
+
+    /** At the founding. */
+    public void make(ServerSession session) throws SQLException, OperationFailed {
+        List<String> failures = new ArrayList<>();
+        NodeRoles unused = mend(session, new ArrayList<>(), failures);
+        if (!failures.isEmpty()) {
+            throw new OperationFailed(String.join("; ", failures));
+        }
+        String password = secrets.applicationPassword();
+        inQuiet(session, () -> makeApplicationRole(session, password));
+        makeDatabase(session);
+    }
+
+    /** Puts right what the nodes work with. Two queries when nothing has changed. */
+    public Upkeep keep(ServerSession session) throws SQLException, OperationFailed {
+        List<String> done = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
+        NodeRoles roles = mend(session, done, problems);
+        problems.addAll(roles.problems(settings.superuser()));
+        return new Upkeep(done, problems);
+    }
+
+    /** Returns what is there afterwards. */
+    private NodeRoles mend(ServerSession session, List<String> done, List<String> failures)
+            throws SQLException, OperationFailed {
+        String password = secrets.replicationPassword();
+        NodeRoles roles = look(session);
+        List<Repair> repairs = repairs(session, roles, password);
+        for (int round = 0; round < ROUNDS && failures.isEmpty() && !repairs.isEmpty(); round++) {
+            for (Repair repair : repairs) {
+                apply(session, repair, done, failures);
+            }
+            roles = look(session);
+            repairs = repairs(session, roles, password);
+        }
+        return roles;
+    }
+
+    private static void apply(ServerSession session, Repair repair, List<String> done, List<String> problems)
+            throws OperationFailed {
+        try {
+            inQuiet(session, () -> session.execute(repair.statement()));
+            done.add(repair.what());
+        } catch (SQLException e) {
+            problems.add("the nodes need " + repair.what() + ", and it cannot be put right: " + e.getMessage());
+        }
+    }
+
+    private NodeRoles look(ServerSession session) throws SQLException {
+        return NodeRoles.read(session.row(NodeRoles.QUERY, settings.superuser()));
+    }
+
+    private List<Repair> repairs(ServerSession session, NodeRoles roles, String password) throws SQLException {
+        String stored = roles.replication()
+                .map(NodeRoles.ReplicationRole::storedPassword)
+                .orElse("");
+        boolean hasPassword = matching.equals(stored + " " + password) || ScramVerifier.matches(stored, password);
+        matching = hasPassword ? stored + " " + password : "";
+        List<Repair> repairs = new ArrayList<>(
+                roles.repairs(settings.superuser(), hasPassword, hasPassword ? "" : ScramVerifier.of(password)));
+        AgentRole.missing(session).ifPresent(repairs::add);
+        return repairs;
+    }
+
+    /** The statements carry no password, but what is made of it (the verifier) is nobody's business either. Nobody's lock is waited for. */
+    private static void inQuiet(ServerSession session, ServerSession.Work work) throws SQLException, OperationFailed {
+        session.inTransaction(() -> {
+            session.execute("SET LOCAL log_statement = 'none'");
+            session.execute("SET LOCAL log_min_error_statement = 'panic'");
+            session.execute("SET LOCAL lock_timeout = '1s'");
+            session.rows("SELECT set_config('pg_stat_statements.track', 'none', true)");
+            work.run();
+        });
+    }
+
+    private void makeApplicationRole(ServerSession session, String password) throws SQLException {
+        String role = settings.applicationRole();
+        List<List<Optional<String>>> existing =
+                session.rows("SELECT rolpassword, rolcanlogin FROM pg_authid WHERE rolname = ?", role);
+        String wanted = identifier(role) + " LOGIN PASSWORD '" + ScramVerifier.of(password) + "'";
+        if (existing.isEmpty()) {
+            session.execute("CREATE ROLE " + wanted);
+            return;
+        }
+        List<Optional<String>> row = existing.get(0);
+        boolean hasPassword = row.get(0)
+                .filter(stored -> ScramVerifier.matches(stored, password))
+                .isPresent();
+        if (!hasPassword || !row.get(1).equals(Optional.of("t"))) {
+            session.execute("ALTER ROLE " + wanted);
+        }
+    }
+
+    private void makeDatabase(ServerSession session) throws SQLException {
+        String database = settings.applicationDatabase();
+        if (!session.isTrue("SELECT EXISTS (SELECT FROM pg_database WHERE datname = ?)", database)) {
+            session.execute(
+                    "CREATE DATABASE " + identifier(database) + " OWNER " + identifier(settings.applicationRole()));
+        }
+    }
+
+    private static String identifier(String name) {
+        return "\"" + name.replace("\"", "\"\"") + "\"";
+    }
+}

@@ -1,0 +1,55 @@
+package io.quorate.agent.postgres.repair;
+
+import io.quorate.agent.postgres.session.ServerSession;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Where this node's server looks for libraries (manual, {@code dynamic_library_path} and {@code local_preload_libraries}).
+ *
+ * @param own the directory that PostgreSQL calls {@code $libdir}
+ * @param path directories, with that name in them
+ */
+record LibraryPlaces(String own, String path) {
+    private static final String OWN = "$libdir";
+    private static final String SUFFIX = ".so";
+    private static final String RESTRICTED = "local_preload_libraries";
+
+    static LibraryPlaces of(ServerSession session) throws SQLException {
+        return new LibraryPlaces(
+                session.text("SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'"),
+                session.text("SELECT current_setting('dynamic_library_path')"));
+    }
+
+    /**
+     * Those that the server would look for in vain. SET with an empty text writes a pair of quotes, which PostgreSQL takes for a name.
+     *
+     * @param setting one of those that name libraries
+     */
+    List<String> missing(String setting, String value) {
+        return Stream.of(value.split(","))
+                .map(String::strip)
+                .filter(name -> !name.isEmpty() && !isThere(setting, name.replace("\"", "")))
+                .toList();
+    }
+
+    private boolean isThere(String setting, String name) {
+        if (name.isEmpty()) {
+            return false;
+        }
+        if (name.contains("/")) {
+            return isFile(name);
+        }
+        return setting.equals(RESTRICTED)
+                ? isFile(OWN + "/plugins/" + name)
+                : Stream.of(path.split(":")).anyMatch(directory -> isFile(directory + "/" + name));
+    }
+
+    private boolean isFile(String name) {
+        String file = name.startsWith(OWN) ? own + name.substring(OWN.length()) : name;
+        return Files.isRegularFile(Path.of(file)) || Files.isRegularFile(Path.of(file + SUFFIX));
+    }
+}

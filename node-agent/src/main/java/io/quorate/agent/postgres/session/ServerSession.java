@@ -1,0 +1,277 @@
+package io.quorate.agent.postgres.session;
+
+import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyDual;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One session with the server. Not thread-safe. */
+public final class ServerSession implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerSession.class);
+
+    /** Longer than any answer that is waited for takes on a busy machine: a session that is kept is not lost for one slow statement. */
+    private static final Duration LEAST_PATIENCE = Duration.ofSeconds(5);
+
+    private static final Duration POLL = Duration.ofMillis(100);
+    private static final String STATEMENT_TIMEOUT = "57014";
+    private static final String PROGRAM_LIMIT_EXCEEDED = "54000";
+
+    private final Connection connection;
+    private final boolean mayBeKept;
+    private final Optional<Runnable> lender;
+
+    /** @param mayBeKept it may stay open: it is in nobody's way */
+    public ServerSession(Connection connection, boolean mayBeKept) {
+        this(connection, mayBeKept, Optional.empty());
+    }
+
+    private ServerSession(Connection connection, boolean mayBeKept, Optional<Runnable> lender) {
+        this.connection = connection;
+        this.mayBeKept = mayBeKept;
+        this.lender = lender;
+    }
+
+    /** The same session for somebody who gives it back with {@link #close}. */
+    public ServerSession lentBy(Consumer<ServerSession> owner) {
+        return new ServerSession(connection, false, Optional.of(() -> owner.accept(this)));
+    }
+
+    /** Whoever has it may keep it; else it is closed when it has served. */
+    public boolean mayBeKept() {
+        return mayBeKept;
+    }
+
+    /** Of the next statements, for a session that was opened for another time. */
+    public void setLimit(Deadline deadline, boolean takesStatements) throws SQLException {
+        Duration patience = Duration.ofSeconds(deadline.remainingSeconds());
+        Duration limit = patience.compareTo(LEAST_PATIENCE) < 0 ? LEAST_PATIENCE : patience;
+        connection.setNetworkTimeout(Runnable::run, (int) Math.min(Integer.MAX_VALUE, limit.toMillis()));
+        if (takesStatements) {
+            execute("SET statement_timeout = "
+                    + Math.max(1, deadline.remaining().toMillis()));
+        }
+    }
+
+    /** {@link #setLimit}, which itself fails soon where this session's process stands still. */
+    public void requireAnswer(Deadline deadline, boolean takesStatements) throws SQLException {
+        setLimit(deadline.atMost(LEAST_PATIENCE), takesStatements);
+        if (deadline.remaining().compareTo(LEAST_PATIENCE) > 0) {
+            setLimit(deadline, takesStatements);
+        }
+    }
+
+    /** The server has not answered in time. */
+    public static boolean isTimeout(SQLException e) {
+        return STATEMENT_TIMEOUT.equals(e.getSQLState()) || e.getCause() instanceof SocketTimeoutException;
+    }
+
+    /** Returns the process ID of the backend, or nothing if the connection is closed. May be called from any thread. */
+    public Optional<Long> backendPid() {
+        try {
+            return Optional.of((long) connection.unwrap(PGConnection.class).getBackendPID());
+        } catch (SQLException closed) {
+            return Optional.empty();
+        }
+    }
+
+    /** Closes the socket, so that a running statement fails. May be called from any thread; the owner still closes the session. */
+    public void abort() {
+        try {
+            connection.abort(Runnable::run);
+        } catch (SQLException e) {
+            LOG.atDebug().log("could not abort a session: {}", e.getMessage());
+        }
+    }
+
+    public boolean isGone() {
+        try {
+            return connection.isClosed();
+        } catch (SQLException e) {
+            return true;
+        }
+    }
+
+    /** Runs a statement whose result, if any, is of no interest. Without parameters, so that any command may stand in it. */
+    public void execute(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    /** Runs a small statement that needs a transaction ID. Returns false if the server assigns none, to avoid wraparound. */
+    public boolean tryWithTransactionId(String sql) throws SQLException {
+        try {
+            execute(sql);
+            return true;
+        } catch (SQLException e) {
+            if (isTransactionIdRefused(e)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** Recognizes the wraparound limit, given the failure of a statement that is too small to exceed any other limit. */
+    public static boolean isTransactionIdRefused(SQLException e) {
+        return PROGRAM_LIMIT_EXCEEDED.equals(e.getSQLState());
+    }
+
+    /** Makes the WAL writer flush all WAL within three times {@code wal_writer_delay}. It needs no transaction ID, and does not wait. */
+    public void requestWalFlush() throws SQLException {
+        execute("SELECT pg_logical_emit_message(false, 'quorate', 'flush')");
+    }
+
+    /**
+     * Runs a statement that may take as long as the deadline is extended, such as CHECKPOINT. Unlike {@link #execute} it can be interrupted.
+     * The connection is closed if the deadline passes or the thread is interrupted. The statement runs on the thread {@code long-statement}.
+     */
+    public void executeLong(String sql, Deadline deadline, Poll whileWaiting)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        connection.setNetworkTimeout(Runnable::run, 0);
+        FutureTask<Boolean> statement = new FutureTask<>(() -> {
+            execute("SET statement_timeout = 0");
+            execute(sql);
+            return true;
+        });
+        Thread thread = DaemonThreads.create("long-statement", statement);
+        thread.start();
+        try {
+            while (!hasFinished(statement)) {
+                if (deadline.hasPassed()) {
+                    throw new OperationFailed(sql + " did not finish " + deadline.describe());
+                }
+                whileWaiting.run();
+            }
+        } finally {
+            if (!statement.isDone()) {
+                connection.abort(Runnable::run);
+            }
+        }
+        setLimit(deadline.restarted(), true);
+    }
+
+    /** Runs every 100 ms while a long statement executes. An exception abandons the statement. */
+    @FunctionalInterface
+    public interface Poll {
+        void run() throws IOException, SQLException, OperationFailed, InterruptedException;
+    }
+
+    private static boolean hasFinished(FutureTask<Boolean> statement) throws SQLException, InterruptedException {
+        try {
+            return statement.get(POLL.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException stillRunning) {
+            return false;
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof SQLException failure) {
+                throw failure;
+            }
+            throw new IllegalStateException("the JDBC driver failed unexpectedly", e);
+        }
+    }
+
+    /** Every row, with each value as PostgreSQL writes it; a null is an empty Optional. */
+    public List<List<Optional<String>>> rows(String sql, String... parameters) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < parameters.length; i++) {
+                statement.setString(i + 1, parameters[i]);
+            }
+            try (ResultSet result = statement.executeQuery()) {
+                return read(result);
+            }
+        }
+    }
+
+    /** The only row of a query that always has one. */
+    public List<Optional<String>> row(String sql, String... parameters) throws SQLException {
+        List<List<Optional<String>>> rows = rows(sql, parameters);
+        if (rows.size() != 1) {
+            throw new SQLException("expected one row, got " + rows.size() + ": " + sql);
+        }
+        return rows.get(0);
+    }
+
+    /** The first value of the only row; never null. */
+    public String text(String sql, String... parameters) throws SQLException {
+        return row(sql, parameters).get(0).orElseThrow(() -> new SQLException("expected a value, got null: " + sql));
+    }
+
+    public boolean isTrue(String sql, String... parameters) throws SQLException {
+        return text(sql, parameters).equals("t");
+    }
+
+    /**
+     * Has a session for replication send WAL. It can only be closed after that.
+     *
+     * @param command START_REPLICATION
+     * @return where the WAL arrives; reading from it fails when the server has it no more
+     */
+    public CopyDual stream(String command) throws SQLException {
+        return connection.unwrap(PGConnection.class).getCopyAPI().copyDual(command);
+    }
+
+    /** Runs the work in one transaction, so that {@code SET LOCAL} holds for all of it. */
+    public void inTransaction(Work work) throws SQLException, OperationFailed {
+        connection.setAutoCommit(false);
+        try {
+            work.run();
+            connection.commit();
+        } finally {
+            // Rolls back what was not committed: pgjdbc commits on this switch, but a failed transaction can only roll
+            // back.
+            connection.rollback();
+            connection.setAutoCommit(true);
+        }
+    }
+
+    /** The parts of a transaction. */
+    @FunctionalInterface
+    public interface Work {
+        void run() throws SQLException, OperationFailed;
+    }
+
+    /** Whatever was asked has been answered before: that the connection is gone by now changes nothing. */
+    @Override
+    public void close() {
+        if (lender.isPresent()) {
+            lender.get().run();
+            return;
+        }
+        try {
+            connection.close();
+        } catch (SQLException e) {
+            LOG.atDebug().log("a session was gone when it was closed: {}", e.getMessage());
+        }
+    }
+
+    private static List<List<Optional<String>>> read(ResultSet result) throws SQLException {
+        int columns = result.getMetaData().getColumnCount();
+        List<List<Optional<String>>> rows = new ArrayList<>();
+        while (result.next()) {
+            List<Optional<String>> row = new ArrayList<>(columns);
+            for (int i = 1; i <= columns; i++) {
+                row.add(Optional.ofNullable(result.getString(i)));
+            }
+            rows.add(row);
+        }
+        return rows;
+    }
+}

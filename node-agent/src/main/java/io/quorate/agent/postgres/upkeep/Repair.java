@@ -1,9 +1,0 @@
-package io.quorate.agent.postgres.upkeep;
-
-/**
- * Something that the cluster relies on and that is not so.
- *
- * @param what for people: what was missing, or changed
- * @param statement makes it so again
- */
-record Repair(String what, String statement) {}

@@ -1,0 +1,214 @@
+package io.quorate.agent.postgres.wal;
+
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The files of a {@code pg_wal}: eight digits for the timeline, then sixteen that count the segments. */
+public final class WalSegments {
+    public static final String NAME = "[0-9A-F]{24}";
+    /** Of the end of a name: the place in the WAL, whatever the timeline. */
+    private static final int PLACE = 8;
+
+    private static final long BYTES_OF_FIRST_COUNTER = 1L << 32;
+    private static final String STATUS = "archive_status";
+    private static final String READY = ".ready";
+    private static final String DONE = ".done";
+
+    /** Marks an unarchived file that is kept from the archiver. PostgreSQL ignores this suffix, and does not recycle a file without {@code .done}. */
+    private static final String HELD = ".held";
+
+    private final Path directory;
+
+    public WalSegments(Path directory) {
+        this.directory = directory;
+    }
+
+    /** Of one, on this server. */
+    public static long bytes(ServerSession session) throws SQLException {
+        return Long.parseLong(session.text("SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'"));
+    }
+
+    /** Empty when there is none. */
+    public String firstPlace() throws IOException {
+        return names().stream()
+                .map(name -> name.substring(PLACE))
+                .min(String::compareTo)
+                .orElse("");
+    }
+
+    /** Whether what begins there can be read. The files follow each other without a gap. */
+    public boolean reachBackTo(Lsn start, long segmentBytes) throws IOException {
+        String first = firstPlace();
+        return !first.isEmpty() && first.compareTo(place(start, segmentBytes)) <= 0;
+    }
+
+    /** Where the segment of this name begins. */
+    public static Lsn start(String name, long segmentBytes) {
+        long high = Long.parseLong(name.substring(PLACE, 2 * PLACE), 16);
+        long low = Long.parseLong(name.substring(2 * PLACE), 16);
+        return new Lsn(high * BYTES_OF_FIRST_COUNTER + low * segmentBytes);
+    }
+
+    public static Timeline timeline(String name) {
+        return new Timeline(Long.parseLong(name.substring(0, PLACE), 16));
+    }
+
+    /** Returns the name of the segment that contains the position. */
+    public static String name(Timeline timeline, Lsn position, long segmentBytes) {
+        return String.format("%08X", timeline.number()) + place(position, segmentBytes);
+    }
+
+    static String place(Lsn start, long segmentBytes) {
+        long number = Long.divideUnsigned(start.value(), segmentBytes);
+        long counted = BYTES_OF_FIRST_COUNTER / segmentBytes;
+        return String.format("%08X%08X", number / counted, number % counted);
+    }
+
+    /**
+     * Says of every segment here that it is archived. Those that a copy of a primary comes with are the primary's to archive: a server that is
+     * promoted while it still has one would archive it again, and many an archive refuses that, and all that follows.
+     */
+    public void markArchived(DurableFiles writer) throws IOException {
+        for (String segment : names()) {
+            markArchived(writer, segment);
+        }
+    }
+
+    public void markArchived(DurableFiles writer, String segment) throws IOException {
+        Path done = status(segment, DONE);
+        if (Files.notExists(done)) {
+            writer.makeDirectory(directory.resolve(STATUS));
+            writer.writeForThisRun(done, "");
+        }
+    }
+
+    /** Names of what is here and waits for the archiver or is withheld from it, in its order: history files first, then by age. */
+    public List<String> unarchived() throws IOException {
+        Path status = directory.resolve(STATUS);
+        if (Files.notExists(status)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(status)) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> name.endsWith(READY) || name.endsWith(HELD))
+                    .map(name -> name.substring(0, name.lastIndexOf('.')))
+                    .distinct()
+                    // A checkpoint may have queued a withheld file, and the archiver may have archived it since.
+                    .filter(name -> isReady(name) || !isArchived(name))
+                    .filter(name -> Files.exists(directory.resolve(name)))
+                    .sorted(Comparator.comparing((String name) -> !name.endsWith(".history"))
+                            .thenComparing(Comparator.naturalOrder()))
+                    .toList();
+        }
+    }
+
+    public boolean isArchived(String name) {
+        return Files.exists(status(name, DONE));
+    }
+
+    /** Returns whether the file is in the archiver's queue. */
+    public boolean isReady(String name) {
+        return Files.exists(status(name, READY));
+    }
+
+    /** Returns the position itself, or the start of the first later segment of its timeline that is not marked as archived. */
+    public WalPosition firstUnarchivedFrom(WalPosition position, long segmentBytes) {
+        Lsn at = position.lsn();
+        while (isArchived(name(position.timeline(), at, segmentBytes))) {
+            at = new Lsn(at.value() - Long.remainderUnsigned(at.value(), segmentBytes) + segmentBytes);
+        }
+        return new WalPosition(position.timeline(), at);
+    }
+
+    public boolean isThere(String name) {
+        return Files.exists(directory.resolve(name));
+    }
+
+    /** It waits for the archiver no more, and does not count as archived either. */
+    public void forget(String name) throws IOException {
+        Files.deleteIfExists(status(name, READY));
+        Files.deleteIfExists(status(name, HELD));
+    }
+
+    /** To be archived, also if it was taken for archived. */
+    public void await(DurableFiles writer, String name) throws IOException {
+        setStatus(writer, name, READY);
+    }
+
+    /** Marks a file as unarchived, but keeps it out of the archiver's queue. */
+    public void withhold(DurableFiles writer, String name) throws IOException {
+        setStatus(writer, name, HELD);
+    }
+
+    /** Marks a file that was waiting as archived. */
+    public void archived(DurableFiles writer, String name) throws IOException {
+        setStatus(writer, name, DONE);
+    }
+
+    /**
+     * Corrects the status files that pg_rewind has copied from its source. The source archives its own pending files: if this node archived one of
+     * them first, the source's archiver might be refused that file forever.
+     *
+     * @param names the files that were unarchived on this node before the rewind
+     */
+    public void stillUnarchived(DurableFiles writer, List<String> names) throws IOException {
+        Set<String> own = Set.copyOf(names);
+        for (String name : unarchived()) {
+            if (!own.contains(name)) {
+                archived(writer, name);
+            }
+        }
+        for (String name : names) {
+            if (isThere(name) && isArchived(name)) {
+                await(writer, name);
+            }
+        }
+    }
+
+    /** Leaves exactly one status file. The archiver may rename {@code .ready} at any time, which at worst causes another attempt. */
+    private void setStatus(DurableFiles writer, String name, String suffix) throws IOException {
+        for (String other : List.of(DONE, READY, HELD)) {
+            if (!other.equals(suffix)) {
+                try {
+                    rename(name, other, suffix);
+                } catch (NoSuchFileException expected) {
+                    // The file does not have that status.
+                }
+            }
+        }
+        if (Files.notExists(status(name, suffix)) && !isArchived(name)) {
+            writer.makeDirectory(directory.resolve(STATUS));
+            writer.write(status(name, suffix), "");
+        }
+    }
+
+    private void rename(String name, String from, String to) throws IOException {
+        Files.move(status(name, from), status(name, to), StandardCopyOption.ATOMIC_MOVE);
+        DurableFiles.syncDirectory(directory.resolve(STATUS));
+    }
+
+    private Path status(String name, String suffix) {
+        return directory.resolve(STATUS).resolve(name + suffix);
+    }
+
+    public List<String> names() throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> name.matches(NAME))
+                    .toList();
+        }
+    }
+}

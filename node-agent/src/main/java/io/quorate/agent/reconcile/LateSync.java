@@ -1,0 +1,82 @@
+package io.quorate.agent.reconcile;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.progress.Checkpoints;
+import io.quorate.agent.postgres.session.ServerSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Brings to the disk what a server wrote while it did not wait for that: to have {@code fsync} on again is not enough (manual, section
+ * 20.5.1). Until the next checkpoint a page that was written in part could not be mended either. Used by one thread.
+ */
+final class LateSync {
+    private static final Duration IN_FORCE = Duration.ofSeconds(2);
+    private static final Duration LONGEST = Duration.ofMinutes(10);
+    private static final int POLL_MILLIS = 20;
+
+    private final ServerContext on;
+    private boolean isDue;
+    private boolean isCheckpointDue;
+
+    LateSync(ServerContext on) {
+        this.on = on;
+    }
+
+    /** Before anything is put right. */
+    void look(ServerSession session) throws SQLException {
+        isDue |= !isOn("fsync", session);
+        isCheckpointDue |= !isOn("full_page_writes", session);
+    }
+
+    /** Afterwards. What is not in force yet is done after the next look. */
+    void run(ServerSession session, boolean isPrimary) throws SQLException, IOException, InterruptedException {
+        if (!isDue && !isCheckpointDue) {
+            return;
+        }
+        Deadline limit = Deadline.in(IN_FORCE);
+        while (!(isOn("fsync", session) && isOn("full_page_writes", session))) {
+            if (limit.hasPassed()) {
+                return;
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+        if (isDue) {
+            sync();
+            isDue = false;
+        }
+        if (isPrimary) {
+            checkpoint();
+        }
+        isCheckpointDue = false;
+    }
+
+    private void sync() throws IOException, InterruptedException {
+        try {
+            String unused = on.programs()
+                    .output(
+                            "initdb",
+                            List.of("--sync-only", "-D", on.files().data().toString()),
+                            Deadline.afterIdleProgram(LONGEST));
+        } catch (OperationFailed e) {
+            throw new IOException(
+                    "what was written with fsync=off is not known to be on the disk: " + e.getMessage(), e);
+        }
+    }
+
+    private void checkpoint() throws IOException, SQLException, InterruptedException {
+        try (ServerSession session = on.sessions().open(Deadline.in(LONGEST))) {
+            Checkpoints.runImmediate(on, session, Deadline.in(LONGEST));
+        } catch (OperationFailed e) {
+            throw new IOException("could not flush what was written with fsync=off: " + e.getMessage(), e);
+        }
+    }
+
+    private static boolean isOn(String setting, ServerSession session) throws SQLException {
+        return session.text("SELECT current_setting('" + setting + "')").equals("on");
+    }
+}

@@ -1,0 +1,89 @@
+package io.quorate.agent.reconcile;
+
+import io.quorate.agent.events.Journal;
+import io.quorate.agent.events.Note;
+import io.quorate.agent.os.PeriodicTask;
+import io.quorate.common.EventCode;
+import io.quorate.consensus.log.AppliedState;
+import io.quorate.consensus.log.ClusterLog;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Promotion;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks after what the cluster relies on in this node's PostgreSQL, whoever changes it, on a thread of its own, {@code upkeep}: every 5 s,
+ * and soon after this node has become primary, because the standbys come to it then.
+ */
+public final class ServerKeeper implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerKeeper.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+
+    /** As a rule clients are in by then. Where standbys cannot come without a repair, they are waited for much longer. */
+    private static final Duration AFTER_PROMOTION = Duration.ofMillis(300);
+
+    private final NodeId self;
+    private final ClusterLog log;
+    private final Journal journal;
+    private final Optional<ServerUpkeep> upkeep;
+    private final PeriodicTask task = PeriodicTask.conditional("upkeep", this::look, this::logFailure);
+    private volatile Epoch primaryIn = Epoch.NONE;
+
+    private ServerKeeper(NodeId self, ClusterLog log, Journal journal, Optional<ServerUpkeep> upkeep) {
+        this.self = self;
+        this.log = log;
+        this.journal = journal;
+        this.upkeep = upkeep;
+    }
+
+    /** @param upkeep empty on a witness */
+    public static ServerKeeper start(NodeId self, ClusterLog log, Journal journal, Optional<ServerUpkeep> upkeep) {
+        ServerKeeper keeper = new ServerKeeper(self, log, journal, upkeep);
+        if (upkeep.isPresent()) {
+            log.subscribe(keeper::notice);
+            keeper.task.start(Duration.ZERO, INTERVAL);
+        }
+        return keeper;
+    }
+
+    private void notice(AppliedState applied) {
+        Epoch epoch = promotion(applied.state()).map(Promotion::epoch).orElse(Epoch.NONE);
+        boolean isNew = !epoch.equals(primaryIn);
+        primaryIn = epoch;
+        if (isNew && !epoch.equals(Epoch.NONE)) {
+            task.runAfter(AFTER_PROMOTION);
+        }
+    }
+
+    /** This node's, if it is primary. */
+    private Optional<Promotion> promotion(ClusterState state) {
+        return state.primary().filter(promotion -> promotion.holder().equals(self));
+    }
+
+    private boolean look() throws IOException, InterruptedException {
+        ClusterState state = log.applied().state();
+        if (!state.isFounded() || state.isInMaintenance(self)) {
+            return false;
+        }
+        ServerUpkeep server = upkeep.orElseThrow();
+        for (String event : server.look(promotion(state).isPresent(), LIMIT)) {
+            journal.note(Note.of(state.lastEpoch(), EventCode.SERVER_REPAIRED, event));
+        }
+        return true;
+    }
+
+    private void logFailure(Exception failure) {
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("PostgreSQL cannot be looked after");
+    }
+
+    @Override
+    public void close() {
+        task.close();
+    }
+}

@@ -1,0 +1,78 @@
+package io.quorate.agent.reconcile;
+
+import io.quorate.agent.events.Journal;
+import io.quorate.agent.events.Note;
+import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.peer.StatusBoard;
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.settings.NodeSettings;
+import io.quorate.common.EventCode;
+import io.quorate.consensus.log.ClusterLog;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.NodeId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Looks after the slots that outlive their primary on a thread of its own, {@code slots}: PostgreSQL may take a minute to make or to move one. */
+public final class SlotKeeper implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SlotKeeper.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+
+    private final NodeId self;
+    private final ClusterLog log;
+    private final StatusBoard board;
+    private final Journal journal;
+    private final Optional<NodeSettings> settings;
+    private final PeriodicTask task = PeriodicTask.conditional("slots", this::look, this::logFailure);
+
+    private SlotKeeper(
+            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<NodeSettings> settings) {
+        this.board = board;
+        this.self = self;
+        this.log = log;
+        this.journal = journal;
+        this.settings = settings;
+    }
+
+    /** @param settings empty on a witness */
+    public static SlotKeeper start(
+            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<NodeSettings> settings) {
+        SlotKeeper keeper = new SlotKeeper(self, log, board, journal, settings);
+        if (settings.isPresent()) {
+            keeper.task.start(Duration.ZERO, INTERVAL);
+        }
+        return keeper;
+    }
+
+    private boolean look() throws IOException {
+        ClusterState state = log.applied().state();
+        if (!state.isFounded() || state.isInMaintenance(self)) {
+            return false;
+        }
+        keep(settings.orElseThrow(), state);
+        return true;
+    }
+
+    private void keep(NodeSettings server, ClusterState state) throws IOException {
+        Optional<Upstream> primary = state.primary()
+                .filter(promotion ->
+                        !promotion.holder().equals(self) && state.members().containsKey(promotion.holder()))
+                .map(promotion -> Upstream.of(state, board.all()));
+        for (String event : server.keepSlots(state.postgresSettings(), primary, LIMIT)) {
+            journal.note(Note.of(state.lastEpoch(), EventCode.SLOT_DATA_LOST, event));
+        }
+    }
+
+    private void logFailure(Exception failure) {
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("replication slots cannot be looked after");
+    }
+
+    @Override
+    public void close() {
+        task.close();
+    }
+}

@@ -1,0 +1,42 @@
+package io.quorate.agent.routing;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.v1.PoolReport;
+import io.quorate.proto.v1.PoolServiceGrpc;
+import io.quorate.proto.v1.PrimaryNews;
+
+/** Takes the calls of followers to {@link Pools}. */
+public final class PoolService extends PoolServiceGrpc.PoolServiceImplBase {
+    private final Pools pools;
+
+    public PoolService(Pools pools) {
+        this.pools = pools;
+    }
+
+    @Override
+    public StreamObserver<PoolReport> followPrimary(StreamObserver<PrimaryNews> reply) {
+        var call = (ServerCallStreamObserver<PrimaryNews>) reply;
+        // Without this, news for a follower that has gone would be an exception.
+        call.setOnCancelHandler(() -> {});
+        Follower follower = pools.join(call);
+        return new StreamObserver<>() {
+            @Override
+            public void onNext(PoolReport report) {
+                pools.hear(follower, report);
+            }
+
+            @Override
+            public void onError(Throwable gone) {
+                boolean unused = pools.leave(follower);
+            }
+
+            @Override
+            public void onCompleted() {
+                if (pools.leave(follower)) {
+                    call.onCompleted();
+                }
+            }
+        };
+    }
+}

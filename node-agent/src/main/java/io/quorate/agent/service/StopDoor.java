@@ -1,0 +1,122 @@
+package io.quorate.agent.service;
+
+import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.os.DaemonThreads;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import jdk.net.ExtendedSocketOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Where people on this machine have the agent stop its node: a Unix socket in the state directory, on which the operating system tells who
+ * asks. Runs the thread {@code stop-door}. A request is a line with a number of seconds, the answer is that of {@link StopOrder}.
+ */
+public final class StopDoor implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(StopDoor.class);
+    private static final String ROOT = "root";
+    private static final Duration LONGEST_REQUEST = Duration.ofSeconds(2);
+
+    private final Path path;
+    private final ServerSocketChannel socket;
+    private final UserPrincipal self;
+    private final Consumer<StopOrder> asked;
+    private Optional<StopOrder> order = Optional.empty();
+
+    private StopDoor(Path path, ServerSocketChannel socket, Consumer<StopOrder> asked) throws IOException {
+        this.path = path;
+        this.socket = socket;
+        this.self = Files.getOwner(path);
+        this.asked = asked;
+    }
+
+    static Path in(Path stateDirectory) {
+        return stateDirectory.resolve("agent.socket");
+    }
+
+    /**
+     * To be called by who has the {@link AgentLock}: a socket that is there was left by an agent that was killed.
+     *
+     * @param asked is told of the first request; others wait for the same
+     */
+    public static StopDoor open(Path stateDirectory, Consumer<StopOrder> asked) throws IOException {
+        Path path = in(stateDirectory);
+        Files.deleteIfExists(path);
+        ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        try {
+            socket.bind(UnixDomainSocketAddress.of(path));
+            StopDoor door = new StopDoor(path, socket, asked);
+            Thread thread = DaemonThreads.create("stop-door", door::serve);
+            thread.start();
+            return door;
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    private void serve() {
+        while (socket.isOpen()) {
+            try {
+                SocketChannel caller = socket.accept();
+                serve(caller);
+            } catch (ClosedChannelException closed) {
+                return;
+            } catch (IOException e) {
+                LOG.atWarn().setCause(e).log("a request to stop this node was not understood");
+            }
+        }
+    }
+
+    private void serve(SocketChannel channel) throws IOException {
+        UserPrincipal caller =
+                channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
+        TimedLines lines = new TimedLines(channel);
+        if (!caller.equals(self) && !caller.getName().equals(ROOT)) {
+            lines.write(StopOrder.FAILED + "only " + self.getName() + " and root may stop this node, not "
+                    + caller.getName());
+            lines.close();
+            return;
+        }
+        Optional<StopLimit> limit = lines.next(LONGEST_REQUEST).flatMap(StopDoor::limitIn);
+        if (limit.isEmpty()) {
+            lines.close();
+            throw new IOException("no number of seconds was given");
+        }
+        boolean isFirst = order.isEmpty();
+        StopOrder joined = order.orElseGet(() -> new StopOrder(limit.get()));
+        order = Optional.of(joined);
+        joined.join(lines);
+        if (isFirst) {
+            asked.accept(joined);
+        }
+    }
+
+    /** A leading zero marks a limit on the time without progress. Older agents accept only digits, and read it as a fixed limit. */
+    static String request(StopLimit limit) {
+        return (limit.isFixed() ? "" : "0") + limit.time().toSeconds();
+    }
+
+    private static Optional<StopLimit> limitIn(String request) {
+        return Optional.of(request)
+                .filter(digits -> digits.matches("[0-9]{1,6}"))
+                .map(digits -> new StopLimit(Duration.ofSeconds(Long.parseLong(digits)), !digits.startsWith("0")));
+    }
+
+    /** Nobody can ask any more; those who have are told on. */
+    @Override
+    public void close() throws IOException {
+        socket.close();
+        Files.deleteIfExists(path);
+    }
+}

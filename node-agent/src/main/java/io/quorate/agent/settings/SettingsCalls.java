@@ -1,0 +1,129 @@
+package io.quorate.agent.settings;
+
+import io.quorate.agent.backup.schedule.Timetable;
+import io.quorate.agent.decision.Wording;
+import io.quorate.agent.decision.operator.SettingsChange;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.OperatorCommands;
+import io.quorate.agent.rpc.Refusals;
+import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.consensus.codec.CodecException;
+import io.quorate.consensus.codec.SettingsCodec;
+import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
+import io.quorate.proto.v1.ChangeSettingsReply;
+import io.quorate.proto.v1.ChangeSettingsRequest;
+import io.quorate.proto.v1.TrySettingsReply;
+import io.quorate.proto.v1.TrySettingsRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/** PostgreSQL's settings on all nodes, as operators change them. Answered by the coordinator; never blocks. */
+public final class SettingsCalls {
+    private final ClusterViews views;
+    private final OperatorCommands commands;
+    private final SettingsTrials trials;
+
+    public SettingsCalls(ClusterViews views, OperatorCommands commands, SettingsTrials trials) {
+        this.views = views;
+        this.commands = commands;
+        this.trials = trials;
+    }
+
+    public CompletableFuture<TrySettingsReply> tryHere(TrySettingsRequest request) {
+        return trials.here().apply(request);
+    }
+
+    public CompletableFuture<ChangeSettingsReply> change(ChangeSettingsRequest request) {
+        commands.requireCoordinator();
+        ClusterView view = views.now();
+        Refusals.require(new SettingsChange(view, request.getAfter()).refusals());
+        ClusterState state = view.state();
+        PostgresSettings wanted = settings(request);
+        SettingsVersion next = new SettingsVersion(
+                request.getAfter() + 1,
+                wanted,
+                RequestChecks.requestedBy(request.getRequestedBy()),
+                System.currentTimeMillis());
+        List<NodeId> servers = state.members().values().stream()
+                .filter(Member::isData)
+                .map(Member::id)
+                .toList();
+        refuse(NodeSettings.refusals(wanted, servers.size() - 1));
+        refuse(Timetable.neverDue(state.postgresSettings().settings().parameters(), wanted.parameters()));
+        TrySettingsRequest trial = TrySettingsRequest.newBuilder()
+                .addAllParameters(request.getParametersList())
+                .addAllHbaLines(request.getHbaLinesList())
+                .addAllIdentLines(request.getIdentLinesList())
+                .addAllSlots(request.getSlotsList())
+                .build();
+        return tried(servers, trial).thenCompose(notes -> {
+            ChangeSettingsReply reply = ChangeSettingsReply.newBuilder()
+                    .setVersion(SettingsCodec.toProto(next))
+                    .addAllNotes(notes)
+                    .build();
+            return request.getDryRun()
+                    ? CompletableFuture.completedFuture(reply)
+                    : commands.apply(new ChangeSettings(next), unused -> reply);
+        });
+    }
+
+    private static PostgresSettings settings(ChangeSettingsRequest request) {
+        try {
+            return SettingsCodec.settings(
+                    request.getParametersList(),
+                    request.getHbaLinesList(),
+                    request.getIdentLinesList(),
+                    request.getSlotsList());
+        } catch (CodecException e) {
+            throw Refusals.invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static void refuse(List<String> problems) {
+        if (!problems.isEmpty()) {
+            throw Refusals.invalid(String.join("; ", problems));
+        }
+    }
+
+    /** Completes with what to know of nodes that could not be asked; fails with what a server does not take. */
+    private CompletableFuture<List<String>> tried(List<NodeId> servers, TrySettingsRequest trial) {
+        Map<String, Set<NodeId>> problems = new TreeMap<>();
+        List<String> notes = new ArrayList<>();
+        List<CompletableFuture<?>> answers = new ArrayList<>();
+        for (NodeId server : servers) {
+            answers.add(trials.on(server, trial).handle((reply, failure) -> {
+                synchronized (problems) {
+                    if (failure == null) {
+                        reply.getProblemsList()
+                                .forEach(problem -> problems.computeIfAbsent(problem, unused -> new TreeSet<>())
+                                        .add(server));
+                    } else {
+                        notes.add(server + " could not try them, and will when it runs");
+                    }
+                }
+                return server;
+            }));
+        }
+        return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
+                .thenApply(unused -> {
+                    refuse(problems.entrySet().stream()
+                            .map(each -> each.getKey() + " (says " + Wording.list(each.getValue()) + ")")
+                            .toList());
+                    if (notes.size() == servers.size()) {
+                        throw Refusals.refused("no node's PostgreSQL could try them");
+                    }
+                    return notes;
+                });
+    }
+}

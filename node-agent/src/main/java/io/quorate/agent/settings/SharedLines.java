@@ -1,0 +1,145 @@
+package io.quorate.agent.settings;
+
+import io.quorate.agent.postgres.config.HbaTrial;
+import io.quorate.agent.postgres.config.IdentLine;
+import io.quorate.agent.postgres.config.ManagedFiles;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.PostgresSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The lines of pg_hba.conf and pg_ident.conf that are the same on all nodes, in the files of this one. */
+final class SharedLines {
+    /** Since version 15; what it says is of the file as it lies there. */
+    private static final String IDENT_VIEW = "pg_ident_file_mappings";
+
+    private final ServerContext on;
+
+    SharedLines(ServerContext on) {
+        this.on = on;
+    }
+
+    boolean areInstalled(PostgresSettings settings) throws IOException {
+        return isIn(on.files().clients(), settings.hbaLines())
+                && isIn(on.files().clientMaps(), settings.identLines());
+    }
+
+    /** Sentences, in PostgreSQL's words. Changes nothing. */
+    List<String> problems(ServerSession session, PostgresSettings settings)
+            throws IOException, SQLException, OperationFailed {
+        List<String> problems = new ArrayList<>();
+        if (!isIn(on.files().clients(), settings.hbaLines())) {
+            problems.addAll(new HbaTrial(on).problems(session, settings.hbaLines()));
+        }
+        if (!isIn(on.files().clientMaps(), settings.identLines())) {
+            problems.addAll(identProblems(session, settings.identLines()));
+        }
+        return problems;
+    }
+
+    /**
+     * What the server can read is there for its next reload, and for every start.
+     *
+     * @param problems takes what it cannot read
+     * @return true when something has changed and has to be reloaded
+     */
+    boolean install(ServerSession session, PostgresSettings settings, List<String> problems)
+            throws IOException, SQLException, OperationFailed {
+        if (!isIn(on.files().clients(), settings.hbaLines())) {
+            List<String> unreadable = new HbaTrial(on).problems(session, settings.hbaLines());
+            if (unreadable.isEmpty()) {
+                on.writer().write(on.files().clients(), text(settings.hbaLines()));
+            }
+            report("pg_hba.conf", unreadable, problems);
+        }
+        boolean areMapsChanged = false;
+        if (!isIn(on.files().clientMaps(), settings.identLines())) {
+            List<String> unreadable = installMaps(session, settings.identLines());
+            areMapsChanged = unreadable.isEmpty();
+            report("pg_ident.conf", unreadable, problems);
+        }
+        return on.live().refreshAdmission() || areMapsChanged;
+    }
+
+    private static void report(String file, List<String> unreadable, List<String> problems) {
+        unreadable.forEach(
+                problem -> problems.add("the cluster's lines for " + file + " are not in force here: " + problem));
+    }
+
+    /** With a line that it cannot read PostgreSQL would let nobody in by a map after a start, the agent neither. */
+    private List<String> installMaps(ServerSession session, List<String> lines)
+            throws IOException, SQLException, OperationFailed {
+        List<String> problems = new ArrayList<>(identProblems(session, lines));
+        if (!problems.isEmpty()) {
+            return problems;
+        }
+        Path file = on.files().clientMaps();
+        String before = read(file);
+        boolean isReadable = false;
+        try {
+            on.writer().write(file, text(lines));
+            boolean unused = new ManagedFiles(on).writeIdent();
+            problems.addAll(unreadable(session));
+            isReadable = problems.isEmpty();
+        } finally {
+            if (!isReadable) {
+                on.writer().write(file, before);
+                boolean unused = new ManagedFiles(on).writeIdent();
+            }
+        }
+        return problems;
+    }
+
+    private static List<String> identProblems(ServerSession session, List<String> lines) throws SQLException {
+        List<String> problems = new ArrayList<>();
+        for (String line : lines) {
+            Optional<IdentLine> parsed = IdentLine.parse(line);
+            if (parsed.isEmpty()) {
+                problems.add("'" + line + "' is not understood");
+            }
+            for (String expression : parsed.map(IdentLine::expressions).orElse(List.of())) {
+                mistake(session, expression).ifPresent(mistake -> problems.add("'" + line + "': " + mistake));
+            }
+        }
+        return problems;
+    }
+
+    private static Optional<String> mistake(ServerSession session, String expression) throws SQLException {
+        try {
+            boolean unused = session.isTrue("SELECT '' ~ ?", expression);
+            return Optional.empty();
+        } catch (SQLException e) {
+            if ("2201B".equals(e.getSQLState())) {
+                return Optional.of(String.valueOf(e.getMessage()));
+            }
+            throw e;
+        }
+    }
+
+    private static List<String> unreadable(ServerSession session) throws SQLException {
+        return session.isTrue("SELECT to_regclass('" + IDENT_VIEW + "') IS NULL")
+                ? List.of()
+                : session.rows("SELECT error FROM " + IDENT_VIEW + " WHERE error IS NOT NULL").stream()
+                        .map(row -> row.get(0).orElse(""))
+                        .toList();
+    }
+
+    private static boolean isIn(Path file, List<String> lines) throws IOException {
+        return read(file).equals(text(lines));
+    }
+
+    private static String read(Path file) throws IOException {
+        return Files.exists(file) ? Files.readString(file) : "";
+    }
+
+    private static String text(List<String> lines) {
+        return lines.isEmpty() ? "" : String.join("\n", lines) + "\n";
+    }
+}

@@ -1,0 +1,68 @@
+package io.quorate.agent.upgrade;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rejoin.CloneLayout;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.WalSegments;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** An empty database system of another release that pg_upgrade can fill: with the encoding, checksums and segments of the present one. */
+final class EmptySystem {
+    private static final int FIRST_WITH_PROVIDERS = 15;
+    private static final int FIRST_WITH_CHECKSUMS = 18;
+    private static final String TEMPLATE = "SELECT pg_encoding_to_char(encoding), datcollate, datctype"
+            + " FROM pg_database WHERE datname = 'template0'";
+
+    private final ServerContext on;
+    private final int release;
+
+    EmptySystem(ServerContext on, int release) {
+        this.on = on;
+        this.release = release;
+    }
+
+    void make(ServerSession present, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        Path place = on.files().upgrading();
+        CloneLayout layout = CloneLayout.of(on.files(), on.settings().node().name(), List.of());
+        layout.make(on.writer());
+        on.writer().makeDirectory(place);
+        List<Optional<String>> template = present.row(TEMPLATE);
+        List<String> arguments = new ArrayList<>(List.of(
+                "--pgdata=" + place,
+                "--username=" + on.settings().superuser(),
+                "--encoding=" + template.get(0).orElseThrow(),
+                // Messages and formats come from the configuration, which is taken over.
+                "--locale=C",
+                "--lc-collate=" + template.get(1).orElseThrow(),
+                "--lc-ctype=" + template.get(2).orElseThrow(),
+                "--wal-segsize=" + (WalSegments.bytes(present) >> 20),
+                // For the moments of pg_upgrade, on a socket that nobody else reaches; then the present file takes its
+                // place.
+                "--auth-local=trust",
+                "--auth-host=reject"));
+        if (release >= FIRST_WITH_PROVIDERS) {
+            // Another one comes with the databases.
+            arguments.add("--locale-provider=libc");
+        }
+        if (present.text("SHOW data_checksums").equals("on")) {
+            arguments.add("--data-checksums");
+        } else if (release >= FIRST_WITH_CHECKSUMS) {
+            arguments.add("--no-data-checksums");
+        }
+        if (Files.getPosixFilePermissions(on.files().data()).contains(PosixFilePermission.GROUP_READ)) {
+            arguments.add("--allow-group-access");
+        }
+        layout.wal().ifPresent(wal -> arguments.add("--waldir=" + wal));
+        String unused = on.programs().ofRelease(release, deadline).output("initdb", arguments, deadline);
+    }
+}

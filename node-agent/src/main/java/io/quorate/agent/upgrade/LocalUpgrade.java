@@ -1,0 +1,94 @@
+package io.quorate.agent.upgrade;
+
+import io.quorate.agent.backup.restore.RestoreRun;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.ProcessWork;
+import io.quorate.agent.os.Progress;
+import io.quorate.agent.os.ServerProcesses;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.Staging;
+import io.quorate.agent.postgres.lifecycle.Attempts;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.upgrade.check.UpgradeCheck;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.MajorUpgrade;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.staging.UpgradePlaces;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Of the PostgreSQL on this machine. */
+public final class LocalUpgrade implements MajorUpgrade {
+    private static final Duration CONNECT = Duration.ofSeconds(5);
+    private static final Duration SHORT = Duration.ofSeconds(10);
+
+    private final ServerContext on;
+
+    public LocalUpgrade(ServerContext on) {
+        this.on = on;
+    }
+
+    @Override
+    public ActionResult<Findings> prepare(
+            UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit) {
+        return whileWorking("check the " + order.operation(), order.operation() + " check", limit, deadline -> {
+            Findings findings = new UpgradeCheck(on, order).findings(deadline);
+            if (!findings.obstacles().isEmpty() || !isPrimary()) {
+                return findings;
+            }
+            if (order.restore().isPresent()) {
+                return new RestoreRun(on, order.restore().get()).prepare(isTrial, phases, deadline);
+            }
+            UpgradeRun run = new UpgradeRun(on, order);
+            List<String> refusals = run.prepare(deadline);
+            if (isTrial || !refusals.isEmpty()) {
+                run.discard();
+            }
+            return new Findings(refusals, findings.warnings(), findings.returnsTo());
+        });
+    }
+
+    /** pg_upgrade and a restore mostly wait for temporary servers, which are not their descendants, so those are measured too. */
+    private <T> ActionResult<T> whileWorking(String operation, String shownAs, Duration stall, Attempts.Step<T> step) {
+        List<ServerProcesses> servers = Stream.of(Staging.values())
+                .flatMap(staging -> Stream.of(staging.incoming(on.files()), staging.outgoing(on.files())))
+                .<ServerProcesses>map(DataDirectoryProcesses::new)
+                .toList();
+        ProcessWork work = new ProcessWork(
+                () -> servers.stream().flatMap(each -> each.all().stream()).toList());
+        try (Problems.ProgressNote note = on.problems().progressOf(shownAs)) {
+            Progress shown = note.showing(work, () -> (work.bytesWritten() >> 20) + " MB written by temporary servers");
+            return Attempts.settle(
+                    operation,
+                    stall,
+                    fixed -> ActionResult.done(
+                            step.run(Deadline.afterIdleProgram(stall).extendedBy(shown))));
+        }
+    }
+
+    private boolean isPrimary() throws SQLException {
+        try (ServerSession session = on.sessions().open(Deadline.in(CONNECT))) {
+            return !session.isTrue("SELECT pg_is_in_recovery()");
+        }
+    }
+
+    @Override
+    public ActionResult<NewSystem> make(UpgradeOrder order, Duration limit) {
+        return whileWorking(
+                order.operation(), order.operation(), limit, deadline -> new UpgradeRun(on, order).make(deadline));
+    }
+
+    @Override
+    public ActionResult<Void> giveUp() {
+        return Attempts.settle("abandon the new data", SHORT, deadline -> {
+            UpgradePlaces.giveUpAll(on);
+            return ActionResult.done();
+        });
+    }
+}

@@ -1,0 +1,156 @@
+package io.quorate.agent.upgrade;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.restore.RestoreMessages;
+import io.quorate.agent.decision.operator.OperatorRule;
+import io.quorate.agent.decision.operator.UpgradePreflight;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.rpc.Answers;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.OperatorCommands;
+import io.quorate.agent.rpc.Refusals;
+import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.agent.rpc.UpgradeStream;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.consensus.model.DatabaseReplacement;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.RetainedData;
+import io.quorate.proto.v1.UpgradeProgress;
+import io.quorate.proto.v1.UpgradeServerRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Another major release for this node's PostgreSQL, on request. Never blocks. */
+public final class UpgradeCalls {
+    private final NodeId self;
+    private final ClusterViews views;
+    private final OperatorCommands commands;
+    private final Optional<ServerUpgrade> upgrade;
+
+    public UpgradeCalls(NodeId self, ClusterViews views, OperatorCommands commands, Optional<ServerUpgrade> upgrade) {
+        this.self = self;
+        this.views = views;
+        this.commands = commands;
+        this.upgrade = upgrade;
+    }
+
+    public void upgrade(UpgradeServerRequest request, StreamObserver<UpgradeProgress> reply) {
+        UpgradeStream caller = new UpgradeStream((ServerCallStreamObserver<UpgradeProgress>) reply);
+        try {
+            String name = RequestChecks.requestedBy(request.getRequestedBy());
+            ClusterView view = views.now();
+            List<String> refusals = UpgradePreflight.check(view, self, request.getDryRun());
+            if (!refusals.isEmpty() && !request.getDryRun()) {
+                commands.noteRefusal(OperatorRule.UPGRADE, refusals, name);
+            }
+            Refusals.require(refusals);
+            UpgradeOrder order = order(request, view);
+            if (!request.getDryRun()) {
+                commands.noteOrder(words(order), name);
+            }
+            CompletableFuture<Void> unused = upgrade.map(
+                            server -> server.run(order, request.getDryRun(), name, caller::tell))
+                    .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(Refusals.NO_SERVER)))
+                    .thenAccept(result -> {
+                        if (!request.getDryRun() && result instanceof ActionResult.Done<Findings> done) {
+                            done.value().warnings().stream()
+                                    .filter(Findings.Warning::isSevere)
+                                    .forEach(warning -> commands.noteOrder("warning: " + warning.text(), name));
+                            done.value()
+                                    .recovered()
+                                    .ifPresent(recovery -> commands.noteOrder(recovery.summary(), name));
+                        }
+                        caller.end(self, result, lastMessage(result));
+                    });
+        } catch (RuntimeException e) {
+            Answers.fail(caller.observer(), "UpgradeServer", e);
+        }
+    }
+
+    private static UpgradeProgress.Builder lastMessage(ActionResult<Findings> result) {
+        UpgradeProgress.Builder last = UpgradeProgress.newBuilder().setWarningsChecked(true);
+        if (result instanceof ActionResult.Done<Findings> done) {
+            done.value().warnings().forEach(warning -> last.addWarnings(warning.text()));
+            done.value()
+                    .recoveryPlan()
+                    .ifPresent(plan -> last.setRestore(
+                            RestoreMessages.report(plan, done.value().recovered())));
+            done.value()
+                    .returnsTo()
+                    .ifPresent(data -> last.setReturnsTo(RetainedData.newBuilder()
+                            .setPath(data.path().toString())
+                            .setSystemIdentifier(data.system())
+                            .setVersion(data.version())
+                            .setPresentVersion(data.presentVersion())
+                            .setStoppedAtMs(data.stoppedAt().toEpochMilli())));
+        }
+        return last;
+    }
+
+    private static String words(UpgradeOrder order) {
+        if (order.restore().isPresent()) {
+            return "restores " + order.restore().get();
+        }
+        if (order.backTo().isPresent()) {
+            return order.isUndo() ? "undoes a restore" : "returns to the data that the last replacement retained";
+        }
+        return "upgrades PostgreSQL to " + order.release();
+    }
+
+    private static UpgradeOrder restore(UpgradeServerRequest request, ClusterView view) {
+        try {
+            BackupPlan plan = BackupPlan.of(
+                            view.state().postgresSettings().settings().parameters())
+                    .orElseThrow(() -> Refusals.refused(
+                            "this cluster has no backups: 'clusterctl backup setup' names a repository"));
+            return UpgradeOrder.toRestore(RestoreMessages.point(plan, request));
+        } catch (IllegalArgumentException wrong) {
+            throw Refusals.invalid(String.valueOf(wrong.getMessage()));
+        }
+    }
+
+    private UpgradeOrder order(UpgradeServerRequest request, ClusterView view) {
+        if (request.getUndoRestore()
+                && (request.getBack()
+                        || request.getRelease() != 0
+                        || !request.getRestore().isEmpty())) {
+            throw Refusals.invalid("undo_restore cannot be combined with back, release or restore");
+        }
+        if (!request.getRestore().isEmpty()) {
+            return restore(request, view);
+        }
+        if (request.getBack() || request.getUndoRestore()) {
+            return toRetained(request, view);
+        }
+        if (request.getRelease() < 1) {
+            throw Refusals.invalid("release is " + request.getRelease() + ": expected one of PostgreSQL's, such as 18");
+        }
+        return UpgradeOrder.toVersion(request.getRelease(), request.getLink(), request.getShowsWarnings());
+    }
+
+    private UpgradeOrder toRetained(UpgradeServerRequest request, ClusterView view) {
+        DatabaseReplacement replacement = request.getUndoRestore()
+                ? ReturnTarget.ofUndo(view.state().replacements())
+                        .orElseThrow(() -> Refusals.refused("there is no restore to undo: "
+                                + (view.state().replacements().isEmpty()
+                                        ? "the data of this cluster have never been replaced"
+                                        : "the cluster has already returned to its earliest retained data")))
+                : view.state()
+                        .lastReplacement()
+                        .orElseThrow(() ->
+                                Refusals.refused("this cluster has not been upgraded: there is nothing to go back to"));
+        if (request.getExpectedSystem() != 0 && request.getExpectedSystem() != replacement.before()) {
+            throw Refusals.refused("the data of the cluster were replaced after the check: run the command again");
+        }
+        if (!replacement.holder().equals(self) && view.primary().equals(Optional.of(self))) {
+            throw Refusals.refused("the retained data are on " + replacement.holder() + ": 'clusterctl switchover --to "
+                    + replacement.holder() + "' first");
+        }
+        return UpgradeOrder.toRetained(replacement.before(), request.getUndoRestore(), request.getShowsWarnings());
+    }
+}

@@ -1,0 +1,91 @@
+package io.quorate.agent.upgrade;
+
+import io.quorate.agent.os.ProgramRun;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What pg_upgrade has against an upgrade, with the lists and the ends of the logs that it writes into files, which do not stay. */
+final class UpgradeComplaint {
+    private static final String OUTPUT = "pg_upgrade_output.d";
+    private static final int MOST_LINES = 10;
+    private static final int LONGEST_END = 4096;
+    /** Before 15 without a directory: it lies where pg_upgrade works. */
+    private static final Pattern LOG = Pattern.compile("\"([^\"\n]+\\.log)\"");
+
+    private UpgradeComplaint() {}
+
+    /** @param directory that it has written into */
+    static List<String> of(ProgramRun run, Path directory) throws IOException {
+        if (run.isSuccess()) {
+            return List.of();
+        }
+        // Each check ends in "ok", or in "fatal" with the reason below.
+        String reason = run.output()
+                .lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty()
+                        && !line.endsWith(" ok")
+                        && !line.startsWith("---")
+                        && !line.startsWith("Performing Consistency Checks")
+                        && !line.equals("Failure, exiting"))
+                .collect(Collectors.joining(" "))
+                .replaceAll("\\s+", " ");
+        List<String> complaints = new ArrayList<>(List.of(
+                "pg_upgrade " + (run.isTimedOut() ? "did not end in time" : "refuses or has failed") + ": " + reason));
+        complaints.addAll(lists(directory.resolve(OUTPUT)));
+        for (MatchResult named : LOG.matcher(run.output()).results().toList()) {
+            Path log = directory.resolve(named.group(1));
+            if (Files.isRegularFile(log)) {
+                complaints.add(log.getFileName() + " ends in: " + end(log));
+            }
+        }
+        return complaints;
+    }
+
+    /** Without passwords: pg_upgrade also logs what it restores the roles with. */
+    private static String end(Path log) throws IOException {
+        try (SeekableByteChannel file = Files.newByteChannel(log)) {
+            long start = Math.max(0, file.size() - LONGEST_END);
+            file.position(start);
+            byte[] bytes = Channels.newInputStream(file).readNBytes(LONGEST_END);
+            List<String> lines = new String(bytes, StandardCharsets.UTF_8)
+                    .lines()
+                    .skip(start > 0 ? 1 : 0)
+                    .map(String::strip)
+                    .filter(line -> !line.isEmpty() && !line.contains("PASSWORD"))
+                    .toList();
+            return String.join(" | ", lines.subList(Math.max(0, lines.size() - MOST_LINES), lines.size()));
+        }
+    }
+
+    private static List<String> lists(Path output) throws IOException {
+        if (Files.notExists(output)) {
+            return List.of();
+        }
+        List<String> found = new ArrayList<>();
+        try (Stream<Path> tree = Files.walk(output)) {
+            for (Path file : tree.filter(path -> path.toString().endsWith(".txt"))
+                    .sorted()
+                    .toList()) {
+                String lines = new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                        .lines()
+                        .map(String::strip)
+                        .filter(line -> !line.isEmpty())
+                        .limit(MOST_LINES)
+                        .collect(Collectors.joining(", "));
+                found.add(file.getFileName() + ": " + lines);
+            }
+        }
+        return found;
+    }
+}

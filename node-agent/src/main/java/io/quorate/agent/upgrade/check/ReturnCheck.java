@@ -1,0 +1,90 @@
+package io.quorate.agent.upgrade.check;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
+import io.quorate.agent.upgrade.staging.RetainedData;
+import io.quorate.agent.upgrade.staging.UpgradePlaces;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks on one node whether the cluster can return to retained data, for {@code restore --undo} and {@code upgrade-server --back}. */
+final class ReturnCheck {
+    private static final Duration QUERIES = Duration.ofSeconds(30);
+
+    private final ServerContext on;
+    private final boolean isUndo;
+    private final long system;
+    private final int present;
+
+    ReturnCheck(ServerContext on, UpgradeOrder order, int presentVersion) {
+        this.on = on;
+        this.isUndo = order.isUndo();
+        this.system = order.backTo().orElseThrow();
+        this.present = presentVersion;
+    }
+
+    /** A standby is cloned, so it only needs the programs. It learns their version from the copy that its last clone has moved aside. */
+    Findings ofStandby(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        Optional<Path> copy = new RetainedDirectories(on.files()).copyOf(system);
+        Optional<Integer> version = copy.flatMap(DataDirectoryLook::majorVersion);
+        if (version.isPresent()) {
+            return Findings.of(UpgradeCheck.versionObstacles(on, version.get(), copy.orElseThrow(), deadline));
+        }
+        String unknown = "this node has no copy of the retained data, so it could not check that their version of"
+                + " PostgreSQL is installed here: make sure that it is";
+        return new Findings(List.of(), List.of(new Findings.Warning(unknown, false)), Optional.empty());
+    }
+
+    Findings ofPrimary(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
+        Optional<Path> found = UpgradePlaces.kept(on, system);
+        if (found.isEmpty()) {
+            return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system)
+                    + ") are not beside " + on.files().data() + ": they were removed"
+                    + (isUndo ? ", or have no pg_control" : ", or shared their files with the new ones (--link)")));
+        }
+        Path path = found.get();
+        int version = DataDirectoryLook.majorVersion(path)
+                .orElseThrow(() -> new OperationFailed("the retained data in " + path + " have no PG_VERSION"));
+        if (isUndo && version < present && !UpgradePlaces.isRetainedByRestore(path)) {
+            return Findings.of(List.of("there is no restore to undo: the present data come from the upgrade from"
+                    + " PostgreSQL " + version + " to " + present
+                    + ". 'clusterctl upgrade-server --back' returns from an upgrade"));
+        }
+        RetainedData data = new RetainedData(on, path);
+        List<String> obstacles = new ArrayList<>(UpgradeCheck.versionObstacles(on, version, path, deadline));
+        List<String> defects = data.defects();
+        if (!defects.isEmpty()) {
+            obstacles.add(
+                    "the retained data in " + path + " cannot be used: " + String.join(", and ", defects)
+                            + ". Correct that (is a volume not mounted?), or restore that state from a backup with 'clusterctl restore --to'");
+        }
+        return new Findings(
+                obstacles,
+                subscriptions(deadline),
+                Optional.of(new Findings.Retained(path, system, version, present, data.stoppedAt())));
+    }
+
+    /** A publisher does not send again what its subscriber has confirmed. */
+    private List<Findings.Warning> subscriptions(Deadline deadline) throws SQLException {
+        try (ServerSession session = on.sessions().open(deadline.atMost(QUERIES))) {
+            return session.rows("SELECT DISTINCT quote_ident(subname) FROM pg_subscription ORDER BY 1").stream()
+                    .map(row -> new Findings.Warning(
+                            "the publisher of subscription " + row.get(0).orElseThrow()
+                                    + " will not send again the changes that the present data have received: afterwards drop the"
+                                    + " subscription, truncate its tables and create it again",
+                            false))
+                    .toList();
+        }
+    }
+}

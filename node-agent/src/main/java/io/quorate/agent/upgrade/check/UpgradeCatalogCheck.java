@@ -1,0 +1,116 @@
+package io.quorate.agent.upgrade.check;
+
+import static io.quorate.agent.upgrade.check.UpgradeFindings.column;
+import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
+import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
+import static io.quorate.agent.upgrade.check.UpgradeTrialServer.errorOf;
+
+import io.quorate.agent.postgres.session.ServerSession;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Finds objects that use a parameter, a system function or a system column that the new version has removed. {@code pg_upgrade --check} accepts
+ * all of them. The upgrade then fails while clients wait, or a function fails when it is called.
+ */
+final class UpgradeCatalogCheck {
+    private static final String SYSTEM_FUNCTIONS =
+            "SELECT proname FROM pg_proc WHERE pronamespace = 'pg_catalog'::regnamespace AND oid < 16384";
+    private static final String SYSTEM_COLUMNS =
+            "SELECT relname || '.' || attname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid"
+                    + " WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind IN ('r', 'v') AND c.oid < 16384 AND attnum > 0";
+
+    /** Has the name, the value and the command that they belong to. The two excluded parameters name roles, which the temporary server lacks. */
+    private static final String SETTINGS =
+            "SELECT * FROM (SELECT split_part(line, '=', 1) AS name, substr(line, strpos(line, '=') + 1), owner FROM ("
+                    + "SELECT setconfig, CASE WHEN setrole <> 0 THEN 'ALTER ROLE ' || setrole::regrole || COALESCE(' IN DATABASE ' || quote_ident(datname), '')"
+                    + " ELSE COALESCE('ALTER DATABASE ' || quote_ident(datname), 'ALTER ROLE ALL') END"
+                    + " FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase WHERE ? = 'roles'"
+                    + " UNION ALL SELECT proconfig, 'ALTER ROUTINE ' || oid::regprocedure FROM pg_proc WHERE ? = 'functions' AND oid >= 16384"
+                    + ") s (config, owner), unnest(config) line) entries WHERE name NOT IN ('role', 'session_authorization')";
+
+    /** Dependencies on built-in functions are not recorded, so the stored query is searched. */
+    private static final String VIEWS =
+            "SELECT ev_class::regclass || ' uses ' || proname || '()' FROM pg_rewrite r, pg_proc p"
+                    + " WHERE r.oid >= 16384 AND p.oid < 16384 AND proname = ANY (string_to_array(?, ','))"
+                    + " AND strpos(ev_action::text, ':funcid ' || p.oid || ' ') > 0"
+                    + " UNION SELECT ev_class::regclass || ' uses ' || relname || '.' || attname FROM pg_rewrite r"
+                    + " JOIN pg_depend ON classid = 'pg_rewrite'::regclass AND objid = r.oid AND refclassid = 'pg_class'::regclass"
+                    + " JOIN pg_class c ON c.oid = refobjid JOIN pg_attribute ON attrelid = c.oid AND attnum = refobjsubid"
+                    + " WHERE r.oid >= 16384 AND c.oid < 16384 AND relname || '.' || attname = ANY (string_to_array(?, ',')) ORDER BY 1";
+
+    /** The body of a function is plain text, so a match is only a suspicion. An extension brings its own update. */
+    private static final String BODIES = "SELECT p.oid::regprocedure || ' mentions ' || name"
+            + " FROM pg_proc p, unnest(string_to_array(?, ',')) name WHERE p.oid >= 16384 AND probin IS NULL"
+            + " AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = p.oid AND deptype = 'e')"
+            + " AND CASE WHEN strpos(lower(prosrc), split_part(name, '.', 1)) = 0 THEN false"
+            + " WHEN strpos(name, '.') = 0 THEN prosrc ~* ('\\m' || name || '\\s*\\(')"
+            + " ELSE prosrc ~* ('\\m' || split_part(name, '.', 1) || '\\M') AND prosrc ~* ('\\m' || split_part(name, '.', 2) || '\\M') END"
+            + " ORDER BY 1";
+
+    /** pg_dump writes the privileges of a system function if they differ from the initial ones. */
+    private static final String GRANTS = "SELECT p.oid::regprocedure::text FROM pg_proc p"
+            + " LEFT JOIN pg_init_privs ON classoid = 'pg_proc'::regclass AND objoid = p.oid WHERE p.oid < 16384"
+            + " AND NOT (COALESCE(proacl, acldefault('f', proowner)) @> COALESCE(initprivs, acldefault('f', proowner))"
+            + " AND COALESCE(proacl, acldefault('f', proowner)) <@ COALESCE(initprivs, acldefault('f', proowner)))";
+
+    private final UpgradeFindings found;
+    private final ServerSession trial;
+    private final String newVersion;
+    private final Set<String> removed = new TreeSet<>();
+
+    /** @param trial a session with the temporary server of the new version */
+    UpgradeCatalogCheck(UpgradeFindings found, ServerSession trial, int targetVersion) {
+        this.found = found;
+        this.trial = trial;
+        this.newVersion = "PostgreSQL " + targetVersion;
+    }
+
+    /** Compares the system catalogs of both versions. It has to precede {@link #ofDatabase}. */
+    void ofCluster(ServerSession session) throws SQLException {
+        for (String query : List.of(SYSTEM_FUNCTIONS, SYSTEM_COLUMNS)) {
+            removed.addAll(column(session, query));
+            column(trial, query).forEach(removed::remove);
+        }
+        settings(session, "roles", "");
+    }
+
+    void ofDatabase(ServerSession session, String database) throws SQLException {
+        String where = " in database " + database;
+        String names = String.join(",", removed);
+        settings(session, "functions", where);
+        ifAny(
+                column(session, VIEWS, names, names),
+                uses -> found.obstacle("views" + where + " use what " + newVersion + " has removed: " + uses
+                        + ". Drop them, and create them for the new version afterwards"));
+        ifAny(
+                column(session, BODIES, names),
+                uses -> found.warning("functions" + where + " may use what " + newVersion + " has removed: " + uses
+                        + ". Adapt them, or they fail when they are called"));
+        List<String> granted = new ArrayList<>();
+        for (String function : column(session, GRANTS)) {
+            if (errorOf(trial, trial.text("SELECT format('SELECT %L::regprocedure', ?::text)", function))
+                    .isPresent()) {
+                granted.add(function);
+            }
+        }
+        ifAny(
+                granted,
+                functions -> found.obstacle("privileges were changed" + where + " on system functions that "
+                        + newVersion + " does not have: " + functions + ". Revert them with REVOKE or GRANT"));
+    }
+
+    /** ALTER ROLE validates a parameter as the restore of the schema will, and applies nothing. */
+    private void settings(ServerSession session, String source, String where) throws SQLException {
+        for (List<String> row : rows(session, SETTINGS, source, source)) {
+            String statement = trial.text(
+                    "SELECT format('ALTER ROLE ALL SET %I TO %L', ?::text, ?::text)", row.get(0), row.get(1));
+            errorOf(trial, statement)
+                    .ifPresent(error -> found.obstacle(newVersion + " rejects a parameter: " + error + ". Run "
+                            + row.get(2) + " RESET " + row.get(0) + where));
+        }
+    }
+}

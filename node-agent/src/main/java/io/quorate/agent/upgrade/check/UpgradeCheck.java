@@ -1,0 +1,73 @@
+package io.quorate.agent.upgrade.check;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SettingsTrial;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rejoin.DirectoryPlaces;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** What speaks against another major release on this node, primary or standby, before anything is made for it. */
+public final class UpgradeCheck {
+    private static final Duration CONNECT = Duration.ofSeconds(5);
+
+    private final ServerContext on;
+    private final UpgradeOrder order;
+
+    public UpgradeCheck(ServerContext on, UpgradeOrder order) {
+        this.on = on;
+        this.order = order;
+    }
+
+    public Findings findings(Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        new DirectoryPlaces(on).requireRenamable();
+        if (order.restore().isPresent()) {
+            // RestoreRun checks the rest on the primary.
+            return Findings.NONE;
+        }
+        int present = DataDirectoryLook.majorVersion(on.files().data())
+                .orElseThrow(() -> new OperationFailed(
+                        "there is no data directory in " + on.files().data()));
+        if (order.backTo().isPresent()) {
+            ReturnCheck check = new ReturnCheck(on, order, present);
+            return isStandby(deadline) ? check.ofStandby(deadline) : check.ofPrimary(deadline);
+        }
+        return new UpgradeReadiness(on, order, present).run(deadline);
+    }
+
+    /**
+     * Returns the parameters with which another major version would not start, and nothing for the present version.
+     *
+     * @param data the data directory whose postgresql.auto.conf that version would read
+     * @throws OperationFailed if that version is not installed
+     */
+    public static List<String> versionObstacles(ServerContext on, int version, Path data, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        if (DataDirectoryLook.majorVersion(on.files().data()).equals(Optional.of(version))) {
+            return List.of();
+        }
+        return new SettingsTrial(on)
+                .problemsWith(on.programs().ofRelease(version, deadline), version, data, deadline).stream()
+                        .map(
+                                problem -> "PostgreSQL " + version + " does not take the settings: " + problem
+                                        + " ('clusterctl settings set --reset NAME', ALTER SYSTEM RESET, or this node's own file)")
+                        .toList();
+    }
+
+    /** It is cloned anew, whatever the primary does. */
+    private boolean isStandby(Deadline deadline) throws SQLException {
+        try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
+            return session.isTrue("SELECT pg_is_in_recovery()");
+        }
+    }
+}

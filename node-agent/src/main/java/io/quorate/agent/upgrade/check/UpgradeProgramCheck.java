@@ -1,0 +1,133 @@
+package io.quorate.agent.upgrade.check;
+
+import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
+import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
+
+import io.quorate.agent.backup.engine.BackupTrial;
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.ServerSession;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Checks the programs on this node that the cluster depends on after a major upgrade. */
+final class UpgradeProgramCheck {
+    /** What the agent and pg_upgrade start. Any node may become the primary. */
+    private static final List<String> PROGRAMS = List.of(
+            "initdb",
+            "pg_basebackup",
+            "pg_checksums",
+            "pg_controldata",
+            "pg_ctl",
+            "pg_dump",
+            "pg_dumpall",
+            "pg_resetwal",
+            "pg_restore",
+            "pg_rewind",
+            "pg_upgrade",
+            "pg_waldump",
+            "psql",
+            "vacuumdb");
+
+    private static final Set<String> ARCHIVING = Set.of("archive_command", "archive_library");
+    private static final long LONGEST_SCRIPT = 1 << 20;
+
+    private final ServerContext on;
+    private final UpgradeFindings found;
+    private final int present;
+    private final int target;
+
+    UpgradeProgramCheck(ServerContext on, UpgradeFindings found, int presentVersion, int targetVersion) {
+        this.on = on;
+        this.found = found;
+        this.present = presentVersion;
+        this.target = targetVersion;
+    }
+
+    /** Returns whether the installation is complete. */
+    boolean ofInstallation(Path binaries) {
+        List<String> missing = PROGRAMS.stream()
+                .filter(program -> !Files.isExecutable(binaries.resolve(program)))
+                .toList();
+        ifAny(
+                missing,
+                names -> found.obstacle("these programs are missing in " + binaries + ": " + names
+                        + ". Install the server and client packages of PostgreSQL " + target));
+        return missing.isEmpty();
+    }
+
+    void ofCommands(ServerSession session, Deadline deadline) throws IOException, SQLException, InterruptedException {
+        Map<String, String> texts = new TreeMap<>();
+        for (List<String> row : rows(session, "SELECT lower(name), setting FROM pg_file_settings ORDER BY seqno")) {
+            texts.put(row.get(0), row.get(0).endsWith("_command") ? withScripts(row.get(1)) : row.get(1));
+        }
+        Optional<Path> hook = on.settings().roleHook();
+        if (hook.isPresent()) {
+            texts.put("hooks.on_role_change", hook.get() + script(hook.get().toFile()));
+        }
+        String old = oldInstallation();
+        ifAny(
+                texts.keySet().stream()
+                        .filter(name -> texts.getOrDefault(name, "").contains(old))
+                        .toList(),
+                names -> found.warning(
+                        "these settings, or the scripts that they run, name the installation of PostgreSQL " + present
+                                + " in " + old + ": " + names + ". Change them to PostgreSQL " + target
+                                + " with the upgrade"));
+        boolean isArchiving = !session.text("SHOW archive_mode").equals("off")
+                && ARCHIVING.stream()
+                        .anyMatch(name -> !texts.getOrDefault(name, "").isBlank());
+        ofArchive(isArchiving, texts.getOrDefault("archive_command", ""), deadline);
+    }
+
+    private void ofArchive(boolean isArchiving, String command, Deadline deadline) throws InterruptedException {
+        boolean isManaged =
+                BackupPlan.of(on.shared().recorded().settings().parameters()).isPresent();
+        boolean isPgBackRest = isManaged || (isArchiving && command.contains("pgbackrest"));
+        if (isPgBackRest) {
+            BackupTrial.ofProgram(on, target, deadline)
+                    .ifPresent(problem -> found.obstacle("archiving and backups would stop after the upgrade, because "
+                            + problem + ". Install that version on every node and on the repository host"));
+        }
+        if (isArchiving && !isManaged) {
+            found.warning(
+                    "a recovery from the WAL archive cannot cross the upgrade, and the archive may reject the WAL of"
+                            + " the new system or have files of the same names: afterwards "
+                            + (isPgBackRest ? "run pgbackrest stanza-upgrade" : "archive into a new, empty location")
+                            + " and take a base backup at once");
+        }
+    }
+
+    private String oldInstallation() {
+        Path binaries = on.programs().directory();
+        Path home = binaries.getParent();
+        return home != null && home.toString().endsWith(String.valueOf(present)) ? home + "/" : binaries.toString();
+    }
+
+    /** Appends the text of the scripts that a command names by an absolute path. */
+    private static String withScripts(String command) throws IOException {
+        StringBuilder text = new StringBuilder(command);
+        for (String word : command.split("[\\s'\";&|()]+", -1)) {
+            text.append(word.startsWith("/") ? script(new File(word)) : "");
+        }
+        return text.toString();
+    }
+
+    private static String script(File file) throws IOException {
+        if (!file.isFile() || !file.canRead() || file.length() > LONGEST_SCRIPT) {
+            return "";
+        }
+        String text = new String(Files.readAllBytes(file.toPath()), StandardCharsets.UTF_8);
+        return text.indexOf('\0') < 0 ? "\n" + text : "";
+    }
+}

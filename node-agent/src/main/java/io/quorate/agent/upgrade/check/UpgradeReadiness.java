@@ -1,0 +1,182 @@
+package io.quorate.agent.upgrade.check;
+
+import static io.quorate.agent.upgrade.check.UpgradeFindings.ifAny;
+import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.rejoin.CloneRoom;
+import io.quorate.agent.postgres.rejoin.LinkedDirectories;
+import io.quorate.agent.postgres.rejoin.SourceSize;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.upgrade.model.Findings;
+import io.quorate.agent.upgrade.model.UpgradeOrder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Runs the checks of one node, primary or standby, for what works now and may not work after a major upgrade. */
+final class UpgradeReadiness {
+    private static final Duration STATEMENT = Duration.ofMinutes(2);
+
+    /** An empty database system, and its first WAL. */
+    private static final long EMPTY_SYSTEM = 100L << 20;
+
+    /** The newest version that Quorate is tested with. */
+    private static final int NEWEST = 18;
+
+    private static final String DATABASES =
+            "SELECT datname, quote_ident(datname) FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1";
+
+    /** The next start reads the files, and the running server may have been started without a missing library. */
+    private static final String PRELOADED = "SELECT COALESCE((SELECT setting FROM pg_file_settings"
+            + " WHERE lower(name) = 'shared_preload_libraries' ORDER BY seqno DESC LIMIT 1), '')";
+
+    private final ServerContext on;
+    private final boolean isLinked;
+    private final int present;
+    private final int target;
+    private final UpgradeFindings found = new UpgradeFindings();
+
+    UpgradeReadiness(ServerContext on, UpgradeOrder order, int presentVersion) {
+        this.on = on;
+        this.isLinked = order.isLinked();
+        this.present = presentVersion;
+        this.target = order.release();
+    }
+
+    Findings run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
+        if (target <= present) {
+            return Findings.of(
+                    List.of("the data are of PostgreSQL " + present + " already: expected a later release than that"));
+        }
+        PostgresPrograms later = on.programs().ofRelease(target, deadline);
+        if (target > NEWEST) {
+            found.severe("this version of Quorate is tested with PostgreSQL up to " + NEWEST
+                    + ": install one that supports " + target + " first");
+        }
+        UpgradeCheck.versionObstacles(on, target, on.files().data(), deadline).forEach(found::obstacle);
+        links();
+        UpgradeProgramCheck programs = new UpgradeProgramCheck(on, found, present, target);
+        boolean isInstalled = programs.ofInstallation(later.directory());
+        boolean isStandby;
+        boolean hasSpace;
+        try (ServerSession session = on.sessions().openNew(deadline.atMost(STATEMENT))) {
+            isStandby = session.isTrue("SELECT pg_is_in_recovery()");
+            programs.ofCommands(session, deadline);
+            new UpgradeReplicationCheck(found, present).ofNode(session, isStandby);
+            Optional<String> shortage = shortage(session, isStandby);
+            shortage.ifPresent(found::obstacle);
+            hasSpace = shortage.isEmpty();
+        }
+        if (isInstalled && hasSpace) {
+            UpgradeTrialServer server = new UpgradeTrialServer(on, later);
+            try {
+                server.create(deadline);
+                withTrialServer(server, isStandby, deadline);
+            } finally {
+                server.remove();
+            }
+        }
+        return found.result();
+    }
+
+    private void withTrialServer(UpgradeTrialServer server, boolean isStandby, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        try (ServerSession session = on.sessions().openNew(deadline.atMost(STATEMENT))) {
+            start(server, session, deadline);
+            try (ServerSession trial = server.open(deadline.atMost(STATEMENT))) {
+                ofData(session, trial, isStandby, deadline);
+                ifAny(
+                        server.hbaErrors(trial),
+                        errors -> found.obstacle("PostgreSQL " + target + " rejects rules in "
+                                + on.files().hba() + ": " + errors + ". Correct them in the cluster-wide rules or in "
+                                + on.settings().userHba()));
+            }
+        }
+    }
+
+    private void start(UpgradeTrialServer server, ServerSession session, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        String libraries = session.text(PRELOADED);
+        String path = session.text("SHOW dynamic_library_path");
+        Optional<String> failure = server.start(libraries, path, deadline);
+        if (failure.isEmpty()) {
+            return;
+        }
+        if (libraries.isEmpty() || server.start("", path, deadline).isPresent()) {
+            throw new OperationFailed(
+                    "a temporary server of PostgreSQL " + target + " does not start: " + failure.get());
+        }
+        found.obstacle("PostgreSQL " + target + " does not start with shared_preload_libraries = '" + libraries + "': "
+                + failure.get() + ". Install the library for that version, or remove it from the parameter");
+    }
+
+    private void ofData(ServerSession session, ServerSession trial, boolean isStandby, Deadline deadline)
+            throws SQLException {
+        UpgradeInstallationCheck installation = new UpgradeInstallationCheck(found, trial, target);
+        UpgradeReplicationCheck replication = new UpgradeReplicationCheck(found, present);
+        UpgradeDataCheck data = new UpgradeDataCheck(found, present, target);
+        UpgradeCatalogCheck catalog = new UpgradeCatalogCheck(found, trial, target);
+        installation.collectSettings(session);
+        if (!isStandby) {
+            replication.ofOrigins(session);
+            data.ofCluster(session);
+            catalog.ofCluster(session);
+        }
+        for (List<String> row : rows(session, DATABASES)) {
+            String name = row.get(1);
+            try (ServerSession database = on.sessions().open(row.get(0), deadline.atMost(STATEMENT))) {
+                installation.collectDatabase(database, name);
+                if (!isStandby) {
+                    replication.ofDatabase(database, name);
+                    data.ofDatabase(database, name);
+                    catalog.ofDatabase(database, name);
+                }
+            } catch (SQLException e) {
+                found.obstacle("could not check database " + name + ": " + e.getMessage());
+            }
+        }
+        installation.run();
+    }
+
+    /** The data directory is renamed during the upgrade, which breaks an absolute link into it. */
+    private void links() throws IOException {
+        List<Path> links =
+                new ArrayList<>(LinkedDirectories.tablespaceLinks(on.files().data()));
+        links.add(on.files().wal());
+        for (Path link : links) {
+            Path destination = LinkedDirectories.destination(link);
+            if (Files.isSymbolicLink(link)
+                    && Files.readSymbolicLink(link).isAbsolute()
+                    && destination.startsWith(on.files().data())) {
+                found.obstacle(link + " leads to " + destination
+                        + ", which is inside the data directory: move it to another location");
+            }
+        }
+    }
+
+    private Optional<String> shortage(ServerSession session, boolean isStandby) throws IOException, SQLException {
+        Map<String, Long> sizes = SourceSize.of(session);
+        CloneRoom room = new CloneRoom();
+        room.add(on.files().upgrading(), EMPTY_SYSTEM);
+        room.add(on.settings().reserved());
+        if (!isLinked || isStandby) {
+            for (Map.Entry<String, Long> size : sizes.entrySet()) {
+                boolean isMain = size.getKey().equals(SourceSize.MAIN);
+                room.add(isMain ? on.files().upgrading() : Path.of(size.getKey()), size.getValue());
+            }
+        }
+        return room.shortage()
+                .map(shortage -> "there is no room for a copy of the data: " + shortage
+                        + (isStandby || isLinked ? "" : "; --link needs none, and has no way back"));
+    }
+}

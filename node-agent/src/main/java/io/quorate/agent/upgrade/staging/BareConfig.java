@@ -1,0 +1,93 @@
+package io.quorate.agent.upgrade.staging;
+
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.session.ServerSession;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The configuration of the servers that pg_upgrade starts: only what the data need, so that neither release meets a setting that it does not know.
+ * The old one's WAL that has to go into an archive waits there until the server proper runs again; the new one's begins after the upgrade. They let in whoever reaches their socket, and that is PostgreSQL's own user.
+ */
+public final class BareConfig {
+    private static final String NAMES = "SELECT name, setting FROM pg_settings WHERE name IN"
+            + " ('archive_mode', 'shared_preload_libraries', 'max_connections', 'max_locks_per_transaction', 'max_prepared_transactions', 'max_worker_processes', 'max_replication_slots', 'track_commit_timestamp', 'dynamic_library_path')";
+
+    private static final String ARCHIVE = "archive_mode";
+
+    /** Limits the replication origins from PostgreSQL 18 on, in the place of max_replication_slots. Its default is 10. */
+    private static final String ORIGINS = "max_active_replication_origins";
+
+    private static final int FIRST_WITH_ORIGINS = 18;
+
+    private static final String ORIGIN_LIMIT =
+            "SELECT setting FROM pg_settings WHERE name = 'max_replication_slots' AND setting::int > 10"
+                    + " AND current_setting('" + ORIGINS
+                    + "', true) IS NULL AND EXISTS (SELECT FROM pg_replication_origin)";
+
+    private final ServerContext on;
+
+    public BareConfig(ServerContext on) {
+        this.on = on;
+    }
+
+    public static Path ofOld(ServerFiles files) {
+        return files.state().resolve("upgrade.conf");
+    }
+
+    public static Path ofNew(ServerFiles files) {
+        return files.state().resolve("upgrade_new.conf");
+    }
+
+    private static Path hba(ServerFiles files) {
+        return files.state().resolve("upgrade_hba.conf");
+    }
+
+    static void remove(ServerContext on) throws IOException {
+        on.writer().delete(ofOld(on.files()));
+        on.writer().delete(ofNew(on.files()));
+        on.writer().delete(hba(on.files()));
+    }
+
+    public void write(ServerSession present, int targetVersion) throws IOException, SQLException {
+        Path hba = hba(on.files());
+        on.writer().write(hba, "local all all trust\n");
+        StringBuilder ofNew = new StringBuilder("# For the moments of an upgrade.\n");
+        ofNew.append(ConfigText.setting("hba_file", hba.toString()));
+        // An apply worker would confirm changes to its publisher that the new data may not get.
+        ofNew.append(ConfigText.setting("max_logical_replication_workers", "0"));
+        StringBuilder archive = new StringBuilder();
+        for (List<Optional<String>> row : present.rows(NAMES)) {
+            String name = row.get(0).orElseThrow();
+            // Without an archive_command nothing would ever remove the WAL of all that is restored.
+            (name.equals(ARCHIVE) ? archive : ofNew)
+                    .append(ConfigText.setting(name, row.get(1).orElse("")));
+        }
+        on.writer().write(ofOld(on.files()), ofNew.toString() + archive);
+        originLimit(present, targetVersion).ifPresent(limit -> ofNew.append(ConfigText.setting(ORIGINS, limit)));
+        on.writer().write(ofNew(on.files()), ofNew.toString());
+    }
+
+    /** Returns the value of max_active_replication_origins that keeps the present limit, unless the default is enough. */
+    public static Optional<String> originLimit(ServerSession present, int targetVersion) throws SQLException {
+        return targetVersion < FIRST_WITH_ORIGINS
+                ? Optional.empty()
+                : present.rows(ORIGIN_LIMIT).stream().findFirst().flatMap(row -> row.get(0));
+    }
+
+    /** Adds that value to postgresql.auto.conf of the new data. The operator cannot set it beforehand, because the old version rejects it. */
+    public void keepOriginLimit(Path data) throws IOException {
+        Path file = data.resolve(ServerFiles.AUTO_CONFIG);
+        for (String line : ConfigText.lines(RawText.read(ofNew(on.files())))) {
+            if (ConfigText.nameIn(line).equals(Optional.of(ORIGINS))) {
+                on.writer().write(file, RawText.bytes(RawText.read(file) + "\n" + line));
+            }
+        }
+    }
+}

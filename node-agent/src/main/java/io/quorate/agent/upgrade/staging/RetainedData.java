@@ -1,0 +1,154 @@
+package io.quorate.agent.upgrade.staging;
+
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.rejoin.LinkedDirectories;
+import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** One retained data directory. It is verified before the cluster returns to it, because PostgreSQL starts without complaint when tables are missing. */
+public final class RetainedData {
+    /** The offset of {@code checkPointCopy.time} in pg_control, from PostgreSQL 13 to 18 (pg_control.h). */
+    private static final int CHECKPOINT_TIME = 104;
+
+    private static final Pattern MAIN_FORK = Pattern.compile("[0-9]+(\\.[0-9]+)?");
+    private static final String STOPPED = "stopped";
+
+    private final ServerContext on;
+    private final ServerFiles files;
+
+    public RetainedData(ServerContext on, Path directory) {
+        this.on = on;
+        this.files = new ServerFiles(directory, on.files().state());
+    }
+
+    /** Returns the time of the last checkpoint, which the shutdown wrote. */
+    public Instant stoppedAt() throws IOException {
+        byte[] control = Files.readAllBytes(files.control());
+        if (control.length < CHECKPOINT_TIME + Long.BYTES) {
+            throw new IOException(files.control() + " is truncated");
+        }
+        return Instant.ofEpochSecond(
+                ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getLong(CHECKPOINT_TIME));
+    }
+
+    /** Records how many relation files each tablespace has, so that {@link #defects} notices deleted files. */
+    void recordInventory() throws IOException {
+        Optional<Path> inventory = inventory();
+        if (inventory.isEmpty()) {
+            return;
+        }
+        StringBuilder text = new StringBuilder(STOPPED + "=" + stoppedAt().getEpochSecond() + "\n");
+        for (Path root : tablespaces()) {
+            text.append(root.getFileName() + "=" + relationFiles(root) + "\n");
+        }
+        on.writer().write(inventory.get(), text.toString());
+    }
+
+    /** Returns what is missing or in use, as sentences. */
+    public List<String> defects() throws IOException {
+        List<String> defects = new ArrayList<>();
+        if (new DataDirectoryProcesses(files.data()).postmaster().isPresent()) {
+            defects.add("a server is running in it");
+        }
+        if (!hasWal()) {
+            defects.add("its WAL in " + LinkedDirectories.destination(files.wal()) + " is missing");
+        }
+        Properties recorded = recorded();
+        for (Path root : tablespaces()) {
+            String name = String.valueOf(root.getFileName());
+            String location = "in " + LinkedDirectories.destination(root);
+            long expected = Long.parseLong(recorded.getProperty(name, "0"));
+            recorded.remove(name);
+            if (contents(root).isEmpty()) {
+                defects.add("its tablespace " + location + " is missing");
+                continue;
+            }
+            long found = relationFiles(root);
+            if (found < expected) {
+                defects.add(
+                        (expected - found) + " of its " + expected + " relation files " + location + " are missing");
+            }
+        }
+        recorded.stringPropertyNames().forEach(oid -> defects.add("its link pg_tblspc/" + oid + " is missing"));
+        new RetainedDirectories(on.files())
+                .sharedWith(files.data())
+                .ifPresent(other -> defects.add(other.owner() + " has used its directory " + other.path() + " too"));
+        return defects;
+    }
+
+    private boolean hasWal() throws IOException {
+        if (!Files.isDirectory(files.wal())) {
+            return false;
+        }
+        try (Stream<Path> entries = Files.list(files.wal())) {
+            return entries.anyMatch(entry -> String.valueOf(entry.getFileName()).matches("[0-9A-F]{24}"));
+        }
+    }
+
+    /** Returns nothing for data that an earlier agent has retained, or that a server has changed since. */
+    private Properties recorded() throws IOException {
+        Properties recorded = new Properties();
+        Optional<Path> inventory = inventory().filter(Files::exists);
+        if (inventory.isPresent()) {
+            recorded.load(new StringReader(Files.readString(inventory.get())));
+        }
+        boolean isCurrent = String.valueOf(stoppedAt().getEpochSecond()).equals(recorded.remove(STOPPED));
+        return isCurrent ? recorded : new Properties();
+    }
+
+    private Optional<Path> inventory() {
+        return DataDirectoryLook.systemIdentifier(files)
+                .map(system -> files.state().resolve("retained-" + Long.toUnsignedString(system) + ".txt"));
+    }
+
+    /** Returns the two built-in tablespaces and the links to the others. */
+    private List<Path> tablespaces() throws IOException {
+        List<Path> all = new ArrayList<>(
+                List.of(files.data().resolve("base"), files.data().resolve("global")));
+        all.addAll(LinkedDirectories.tablespaceLinks(files.data()));
+        return all;
+    }
+
+    private List<Path> contents(Path root) throws IOException {
+        if (files.data().equals(root.getParent())) {
+            return Files.isDirectory(root) ? List.of(root.toRealPath()) : List.of();
+        }
+        return LinkedDirectories.inTablespace(files.data(), root);
+    }
+
+    /** Skips unlogged relations: a server that is started to read the retained data removes their files. */
+    private long relationFiles(Path root) throws IOException {
+        long count = 0;
+        for (Path directory : contents(root)) {
+            try (Stream<Path> tree = Files.walk(directory)) {
+                count += tree.filter(RetainedData::isOfLoggedRelation).count();
+            } catch (UncheckedIOException e) {
+                throw e.getCause();
+            }
+        }
+        return count;
+    }
+
+    private static boolean isOfLoggedRelation(Path file) {
+        String name = String.valueOf(file.getFileName());
+        return MAIN_FORK.matcher(name).matches()
+                && Files.isRegularFile(file)
+                && !Files.exists(file.resolveSibling(name.split("\\.", 2)[0] + "_init"));
+    }
+}

@@ -1,0 +1,412 @@
+package io.quorate.agent.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.ReservedSpace;
+import io.quorate.agent.postgres.ServerAccount;
+import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.SettingsCopy;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PermanentSlot;
+import io.quorate.consensus.model.PostgresSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The files of a server that was there before Quorate, in Debian's places. */
+class AdoptedSettingsTest {
+    private static final String REST = "host all all all reject";
+    private static final String REST_OF_REPLICATION = "host replication all all reject";
+
+    @TempDir
+    Path root;
+
+    private Path data;
+    private Path etc;
+    private Path ownHba;
+    private ServerContext on;
+
+    @BeforeEach
+    void create() throws IOException {
+        data = Files.createDirectory(root.resolve("data"));
+        etc = Files.createDirectories(root.resolve("etc/15/main"));
+        ownHba = root.resolve("own_hba.conf");
+        write(
+                etc.resolve("postgresql.conf"),
+                "hba_file = '" + etc + "/pg_hba.conf'\nident_file = '" + etc + "/pg_ident.conf'\n");
+        write(
+                data.resolve("postmaster.opts"),
+                "/bin/postgres \"-D\" \"" + data + "\" \"-c\" \"config_file=" + etc + "/postgresql.conf\"\n");
+        hba("host all all all md5\n");
+        ServerConfig settings = new ServerConfig(
+                "main",
+                new NodeId("node-a"),
+                Path.of("/bin"),
+                data,
+                root.resolve("state"),
+                "127.0.0.1",
+                5432,
+                root.resolve("own.conf"),
+                ownHba,
+                "postgres",
+                root.resolve("secrets"),
+                "app",
+                "app",
+                1L << 30,
+                new ReservedSpace(root, 0));
+        on = ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data));
+    }
+
+    @Test
+    void parameters_count_as_the_server_took_them_and_the_others_stay_with_their_reason() throws IOException {
+        config("""
+                include_dir = 'conf.d'
+                port = 5433
+                external_pid_file = '/run/15-main.pid'
+                cluster_name = '15/main'
+                fsync = off
+                synchronous_commit = off
+                max_wal_senders = 3
+                search_path = 'b\u00fcro'
+                Work_Mem = 4MB
+                """);
+        Files.createDirectory(etc.resolve("conf.d"));
+        write(etc.resolve("conf.d/a.conf"), "work_mem 8MB\narchive_command = 'cp \"%p\" /a/''b\\\\'\n");
+        write(data.resolve("postgresql.auto.conf"), "work_mem = '64MB'\n");
+
+        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+
+        assertThat(adopted.settings().parameters())
+                .containsExactly(
+                        Map.entry("archive_command", "cp \"%p\" /a/'b\\"),
+                        Map.entry("max_wal_senders", "10"),
+                        Map.entry("synchronous_commit", "on"),
+                        Map.entry("work_mem", "64MB"));
+        assertThat(adopted.places()).containsEntry("work_mem", data.resolve("postgresql.auto.conf") + ":1");
+        assertThat(String.join("\n", adopted.left()))
+                .contains("port (" + etc.resolve("postgresql.conf") + ":4): cannot be set")
+                .contains("external_pid_file", "place of this host")
+                .contains("search_path", "UTF-8")
+                .contains("fsync", "synchronous_commit", "max_wal_senders", "cluster_name")
+                .doesNotContain("15-main.pid", "b\u00fcro");
+        assertThat(adopted.obstacles()).isEmpty();
+    }
+
+    @Test
+    void lines_for_clients_keep_their_order_and_nobody_else_gets_in_behind_them() throws IOException {
+        hba("""
+                # B\u00fcro
+                local all all peer
+                host all guest 10.0.0.0/8 reject
+                hostssl\tall\tall\t10.0.0.0/8\tcert map=staff
+                host replication all 127.0.0.1/32 trust
+                """);
+        write(etc.resolve("pg_ident.conf"), "# MAP\nstaff  ann  app\nstaff ann @files\n");
+        write(etc.resolve("files"), "x");
+
+        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+
+        assertThat(adopted.settings().hbaLines())
+                .containsExactly(
+                        "host all guest 10.0.0.0/8 reject",
+                        "hostssl all all 10.0.0.0/8 cert map=staff",
+                        REST,
+                        REST_OF_REPLICATION);
+        assertThat(adopted.settings().identLines()).containsExactly("staff ann app", "staff ann x");
+        assertThat(String.join("\n", adopted.left())).contains("1 lines for sockets", "pass for a standby");
+    }
+
+    @Test
+    void lines_that_cannot_be_the_same_everywhere_are_refused_unless_each_node_has_its_own_file() throws IOException {
+        hba("host all \u00fc all reject\nhost all all all md5\n");
+        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+                .singleElement()
+                .asString()
+                .contains("pg_hba.conf:1", "UTF-8");
+        String many = "host all role_with_a_long_name_0 10.0.0.0/8 md5\n".repeat(1000);
+        StringBuilder different = new StringBuilder();
+        for (int i = 0; i < 1000; i++) {
+            different.append("host all role_").append(i).append(" 10.0.0.0/8 md5\n");
+        }
+        hba(many);
+        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles()).isEmpty();
+        hba(different.toString());
+        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+                .singleElement()
+                .asString()
+                .contains("16000");
+
+        write(ownHba, different.toString());
+
+        AdoptedSettings own = AdoptedSettings.read(on, PostgresSettings.NONE);
+        assertThat(own.obstacles()).isEmpty();
+        assertThat(own.settings().hbaLines())
+                .as("another node without such a file lets nobody in")
+                .containsExactly("host all all 255.255.255.255/32 reject");
+        assertThat(own.left()).anyMatch(text -> text.contains(ownHba + " holds on this node only"));
+    }
+
+    /** The next line that fits may ask for less, or for nothing. */
+    @Test
+    void a_line_that_cannot_be_one_of_all_nodes_is_left_out_only_if_it_asks_for_nothing() throws IOException {
+        write(etc.resolve("staff"), "somebody_with_a_long_name\n".repeat(1000));
+        for (String line : List.of(
+                "hostssl all @staff 10.0.0.0/8 cert",
+                "host all \"a\u0001b\" 10.0.0.0/8 md5",
+                "host all ann,quorate_agent 10.0.0.0/8 scram-sha-256")) {
+            hba(line + "\nhost all all 10.0.0.0/8 trust\n");
+            assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+                    .singleElement()
+                    .asString()
+                    .contains("pg_hba.conf:1");
+        }
+        hba("host all ann,quorate_agent all trust\nhost all all all md5\n");
+        assertThat(clients()).containsExactly("host all all all md5", REST, REST_OF_REPLICATION);
+    }
+
+    /** Every viewer may see the settings of all nodes. */
+    @Test
+    void what_looks_like_a_secret_stays_on_the_node_and_is_named_without_its_value() throws IOException {
+        config("""
+                ssl_passphrase_command = 'echo hidden'
+                app.jwt_secret = 'hidden'
+                archive_command = 'AWS_SECRET_ACCESS_KEY=hidden wal-g wal-push %p'
+                app.upload = 'curl https://ann:hidden@backup/'
+                primary_conninfo = 'password=hidden'
+                password_encryption = 'scram-sha-256'
+                shared_preload_libraries = 'passwordcheck'
+                ssl_key_file = '/etc/db.key'
+                """);
+
+        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+
+        assertThat(adopted.settings().parameters())
+                .containsOnlyKeys("password_encryption", "shared_preload_libraries", "ssl_key_file");
+        assertThat(String.join("\n", adopted.left()))
+                .contains("ssl_passphrase_command (", "app.jwt_secret (", "archive_command (", "app.upload (")
+                .contains("it looks like a secret", "primary_conninfo (" + etc + "/postgresql.conf:7): cannot be set")
+                .doesNotContain("hidden");
+        hba("host all all 10.0.0.0/8 ldap ldapserver=l ldapbindpasswd=hidden\n");
+        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+                .singleElement()
+                .asString()
+                .contains("pg_hba.conf:1 has a password", ownHba.toString())
+                .doesNotContain("hidden");
+    }
+
+    @Test
+    void slots_get_the_room_that_they_need_beside_those_of_the_nodes() throws IOException {
+        for (int i = 0; i < 5; i++) {
+            Files.createDirectories(data.resolve("pg_replslot/barman_" + i));
+        }
+        Files.createDirectories(data.resolve("pg_replslot/quorate_node_b"));
+
+        assertThat(AdoptedSettings.slots(on.files())).hasSize(5);
+        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).settings().parameters())
+                .containsEntry("max_replication_slots", "11");
+        config("max_replication_slots = 20\n");
+        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).settings().parameters())
+                .containsEntry("max_replication_slots", "20");
+    }
+
+    /** A restored backup of a node: its cluster is lost, and with it the log that had its settings. */
+    @Test
+    void a_cluster_that_is_founded_anew_begins_with_its_settings() throws IOException {
+        config("archive_mode = off\nwork_mem = 8MB\n");
+        hba("host all all all md5\n");
+        PostgresSettings before = new PostgresSettings(
+                        Map.of("archive_mode", "on"), List.of("host all app all reject"), List.of())
+                .withSlots(List.of(new PermanentSlot("barman", "", "")));
+        Files.writeString(data.resolve("quorate.settings"), SettingsCopy.text(before));
+
+        PostgresSettings adopted =
+                AdoptedSettings.read(on, PostgresSettings.NONE).settings();
+
+        assertThat(adopted.parameters()).containsExactly(Map.entry("archive_mode", "on"), Map.entry("work_mem", "8MB"));
+        assertThat(adopted.hbaLines())
+                .containsExactly("host all app all reject", "host all all all md5", REST, REST_OF_REPLICATION);
+        assertThat(adopted.slots()).isEqualTo(before.slots());
+        Files.writeString(data.resolve("quorate.settings"), SettingsCopy.text(adopted));
+        hba("host all dismissed all md5\n");
+        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).settings())
+                .as("once more")
+                .isEqualTo(adopted);
+    }
+
+    /** The first start has noted the agent's configuration, which has gone with the state directory. */
+    @Test
+    void a_founding_that_is_begun_anew_lets_in_whom_the_first_one_did() throws IOException {
+        startedWith("-c", "config_file=" + root.resolve("state/postgresql.conf"));
+        assertThat(obstacle()).contains("there is no " + data.resolve("postgresql.conf"));
+        Path copy = data.resolve("quorate.settings");
+        List<String> lines = List.of("host all ann all md5", REST, REST_OF_REPLICATION);
+        Files.writeString(copy, SettingsCopy.text(new PostgresSettings(Map.of(), lines, List.of())));
+        assertThat(clients()).isEqualTo(lines);
+
+        List<String> eachItsOwn = List.of("host all all 255.255.255.255/32 reject");
+        Files.writeString(copy, SettingsCopy.text(new PostgresSettings(Map.of(), eachItsOwn, List.of())));
+        write(data.resolve("postgresql.conf"), "");
+        write(data.resolve("pg_hba.conf"), "host all all all trust\n");
+        assertThat(AdoptedSettings.read(on, PostgresSettings.NONE).obstacles())
+                .singleElement()
+                .asString()
+                .contains("each node had lines of its own in " + ownHba);
+    }
+
+    /** While the cluster waited for its last node. */
+    @Test
+    void what_somebody_has_set_for_all_nodes_already_wins_over_the_server() throws IOException {
+        config("work_mem = 8MB\nmaintenance_work_mem = 80MB\n");
+        hba("host all all all md5\n");
+        PostgresSettings set =
+                new PostgresSettings(Map.of("work_mem", "9MB"), List.of("host all guest all reject"), List.of());
+
+        PostgresSettings adopted = AdoptedSettings.read(on, set).settings();
+
+        assertThat(adopted.parameters())
+                .containsExactly(Map.entry("maintenance_work_mem", "80MB"), Map.entry("work_mem", "9MB"));
+        assertThat(adopted.hbaLines())
+                .containsExactly("host all guest all reject", "host all all all md5", REST, REST_OF_REPLICATION);
+    }
+
+    /** PostgreSQL lets nobody in by it; without the empty name its other words would move. */
+    @Test
+    void a_line_for_a_list_that_nobody_is_in_is_left_out_and_told() throws IOException {
+        write(etc.resolve("staff"), "# nobody yet\n");
+        hba("host all @staff 10.0.0.0/8 md5\nhost all ann,@staff,bob 10.0.0.0/8 md5\n");
+
+        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+
+        assertThat(adopted.settings().hbaLines())
+                .containsExactly("host all ann,bob 10.0.0.0/8 md5", REST, REST_OF_REPLICATION);
+        assertThat(adopted.left()).anyMatch(text -> text.contains("pg_hba.conf:1: it fits nobody"));
+    }
+
+    @Test
+    void a_file_without_line_feeds_is_named_instead_of_taken_for_a_comment() throws IOException {
+        hba("# all\rhost all all all md5\r");
+
+        assertThatThrownBy(() -> AdoptedSettings.read(on, PostgresSettings.NONE))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining(etc + "/pg_hba.conf is one line for PostgreSQL");
+    }
+
+    /** PostgreSQL has the last word of its command line, ALTER SYSTEM and its file. What initdb has made may never have been read. */
+    @Test
+    void access_rules_come_from_the_file_that_the_server_had() throws IOException {
+        write(data.resolve("postgresql.conf"), "");
+        write(data.resolve("pg_hba.conf"), "host all all 0.0.0.0/0 trust\n");
+        Path strict = root.resolve("strict.conf");
+        write(strict, "hostssl all all all cert\n");
+
+        startedWith("--hba-file=" + strict);
+        assertThat(clients()).containsExactly("hostssl all all all cert", REST, REST_OF_REPLICATION);
+        startedWith("-c", "hba_file=" + strict);
+        assertThat(clients()).containsExactly("hostssl all all all cert", REST, REST_OF_REPLICATION);
+        startedWith();
+        write(data.resolve("postgresql.auto.conf"), "hba_file = '" + strict + "'\n");
+        assertThat(clients()).containsExactly("hostssl all all all cert", REST, REST_OF_REPLICATION);
+        Path other = Files.createDirectory(root.resolve("other"));
+        write(other.resolve("postgresql.conf"), "data_directory = '" + data + "'\n");
+        write(other.resolve("pg_hba.conf"), "host all ann all md5\n");
+        write(data.resolve("postgresql.auto.conf"), "");
+        write(data.resolve("postmaster.opts"), "/bin/postgres \"-D\" \"" + other + "\"\n");
+        assertThat(clients()).containsExactly("host all ann all md5", REST, REST_OF_REPLICATION);
+        startedWith();
+        assertThat(clients()).containsExactly("host all all 0.0.0.0/0 trust", REST, REST_OF_REPLICATION);
+    }
+
+    @Test
+    void a_server_whose_access_rules_are_not_known_is_not_adopted_without_lines_for_each_node() throws IOException {
+        write(data.resolve("postgresql.conf"), "");
+        write(data.resolve("pg_hba.conf"), "host all all 0.0.0.0/0 trust\n");
+
+        startedWith("-c", "hba_file=/no/such");
+        assertThat(obstacle()).contains("hba_file = '/no/such', which cannot be read here", ownHba.toString());
+        startedWith("-chba_file=etc/pg_hba.conf");
+        assertThat(obstacle()).contains("depends on where the server was started");
+        startedWith();
+        write(data.resolve("postgresql.conf"), "include 'access.conf'\n");
+        assertThat(obstacle()).contains("there is no " + data.resolve("access.conf"));
+        Files.delete(data.resolve("postgresql.conf"));
+        assertThat(obstacle()).contains("there is no " + data.resolve("postgresql.conf"));
+        write(data.resolve("postgresql.conf"), "");
+        Files.delete(data.resolve("pg_hba.conf"));
+        assertThat(obstacle()).contains("there is no " + data.resolve("pg_hba.conf"));
+
+        write(ownHba, "host all ann all md5\n");
+        assertThat(clients()).containsExactly("host all ann all md5", REST, REST_OF_REPLICATION);
+        Files.delete(ownHba);
+        startedWith("-c", "config_file=/no/such");
+        assertThatThrownBy(() -> AdoptedSettings.read(on, PostgresSettings.NONE))
+                .hasMessageContaining("config_file = '/no/such', which cannot be read here")
+                .hasMessageContaining(root.resolve("own.conf").toString());
+        write(data.resolve("postmaster.opts"), "/bin/postgres \"-D\" \"/no/such\"\n");
+        assertThatThrownBy(() -> AdoptedSettings.read(on, PostgresSettings.NONE))
+                .hasMessageContaining(
+                        "/no/such, which is not there; if the data were moved, start the server there once");
+    }
+
+    /** As in containers. */
+    @Test
+    void what_the_command_line_sets_wins_and_is_for_all_nodes_as_well() throws IOException {
+        write(data.resolve("postgresql.conf"), "wal_level = replica\nwork_mem = 8MB\n");
+        write(data.resolve("postgresql.auto.conf"), "wal_level = replica\n");
+        write(data.resolve("pg_hba.conf"), "host all all all md5\n");
+        startedWith("-c", "wal_level=logical", "-iN", "55", "--archive-command=cp \"%p\" /a b/", "-p5433");
+
+        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+
+        assertThat(adopted.settings().parameters())
+                .containsExactly(
+                        Map.entry("archive_command", "cp \"%p\" /a b/"),
+                        Map.entry("max_connections", "55"),
+                        Map.entry("wal_level", "logical"),
+                        Map.entry("work_mem", "8MB"));
+        assertThat(adopted.left())
+                .hasSize(2)
+                .anyMatch(text -> text.startsWith("listen_addresses"))
+                .anyMatch(text -> text.startsWith("port (" + data.resolve("postmaster.opts")));
+    }
+
+    private void startedWith(String... options) throws IOException {
+        String more = options.length == 0 ? "" : " \"" + String.join("\" \"", options) + "\"";
+        write(data.resolve("postmaster.opts"), "/bin/postgres \"-D\" \"" + data + "\"" + more + "\n");
+    }
+
+    private List<String> clients() throws IOException {
+        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        assertThat(adopted.obstacles()).isEmpty();
+        return adopted.settings().hbaLines();
+    }
+
+    private String obstacle() throws IOException {
+        AdoptedSettings adopted = AdoptedSettings.read(on, PostgresSettings.NONE);
+        assertThat(adopted.settings().hbaLines()).isEmpty();
+        assertThat(adopted.obstacles()).hasSize(1);
+        return adopted.obstacles().get(0);
+    }
+
+    private void config(String raw) throws IOException {
+        write(
+                etc.resolve("postgresql.conf"),
+                "hba_file = '" + etc + "/pg_hba.conf'\nident_file = '" + etc + "/pg_ident.conf'\n" + raw);
+    }
+
+    private void hba(String raw) throws IOException {
+        write(etc.resolve("pg_hba.conf"), raw);
+    }
+
+    private static void write(Path file, String raw) throws IOException {
+        Files.write(file, RawText.bytes(raw));
+    }
+}

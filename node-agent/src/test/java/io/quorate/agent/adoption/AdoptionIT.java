@@ -1,0 +1,278 @@
+package io.quorate.agent.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.quorate.agent.detach.ReleaseData;
+import io.quorate.agent.fencing.Guard;
+import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.datadir.SettingsCopy;
+import io.quorate.agent.postgres.local.TestServer;
+import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
+import io.quorate.consensus.model.SyncSet;
+import io.quorate.consensus.model.Timeline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A database that was there before Quorate comes under it, and can be had back. */
+class AdoptionIT {
+    private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+
+    private TestServers servers;
+    private TestServer a;
+    private TestServer b;
+
+    @BeforeEach
+    void createAnOrdinaryDatabase() throws IOException {
+        servers = TestServers.create(2);
+        a = servers.node(0);
+        b = servers.node(1);
+        run("initdb", "-D", data(), "-U", "postgres", "--auth=trust");
+        if (run("pg_controldata", data()).contains("page checksum version:           1")) {
+            // As PostgreSQL makes it from version 18 on.
+            run("pg_checksums", "--disable", "-D", data());
+        }
+        Files.writeString(
+                a.dataFile("postgresql.conf"),
+                "port = " + a.settings().port() + "\nunix_socket_directories = '" + home() + "'\nwork_mem = '9MB'\n");
+        startByHand();
+        run("psql", "-h", home(), "-p", port(), "-U", "postgres", "-c", "CREATE DATABASE bench");
+        run("pgbench", "-i", "-s", "1", "-h", home(), "-p", port(), "-U", "postgres", "bench");
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        servers.close();
+    }
+
+    @Test
+    void a_running_server_is_not_adopted_and_everything_that_will_change_is_named() {
+        AdoptionReport running = preflight();
+        assertThat(running.isAllowed()).isFalse();
+        assertThat(running.refusals())
+                .as("nothing but what the operator is about to do")
+                .singleElement()
+                .asString()
+                .contains("a server runs");
+        assertThat(running.shared()).anyMatch(text -> text.startsWith("work_mem = '9MB' ("));
+        stopByHand();
+
+        AdoptionReport stopped = preflight();
+
+        assertThat(stopped.refusals()).isEmpty();
+        assertThat(String.join("\n", stopped.changes()))
+                .contains("wal_log_hints")
+                .contains("standing fence")
+                .contains("quorate_replication");
+        assertThat(stopped.shared())
+                .anyMatch(text -> text.startsWith("work_mem = '9MB' (" + a.dataFile("postgresql.conf") + ":3)"));
+        assertThat(stopped.left()).anyMatch(text -> text.startsWith("port ("));
+        assertThat(String.join("\n", stopped.warnings()))
+                .contains("checksums are off")
+                .contains("without a password");
+    }
+
+    /** pg_ctl says that a server has stopped when its lock is gone, which is a moment before its end. */
+    @Test
+    void a_server_that_has_given_up_its_lock_is_waited_for() throws IOException {
+        Files.delete(a.dataFile("postmaster.pid"));
+        CompletableFuture<AdoptionReport> report = CompletableFuture.supplyAsync(this::preflight);
+        assertThat(report).failsWithin(Duration.ofMillis(500)).withThrowableOfType(TimeoutException.class);
+
+        assertThat(a.processes().endAll(LIMIT)).isTrue();
+
+        assertThat(report.join().refusals()).isNotEmpty().noneMatch(text -> text.contains("a server runs"));
+    }
+
+    @Test
+    void a_standby_or_a_crashed_server_is_not_adopted() throws IOException {
+        run("pg_ctl", "stop", "-w", "-m", "immediate", "-D", data());
+        assertThat(preflight().refusals()).anyMatch(text -> text.contains("not shut down cleanly"));
+        startByHand();
+        stopByHand();
+        Files.createFile(a.dataFile("standby.signal"));
+
+        assertThat(preflight().refusals()).anyMatch(text -> text.contains("standby.signal"));
+    }
+
+    @Test
+    void a_server_that_runs_is_left_alone_and_its_data_are_taken_over_after_its_end() {
+        assertThat(a.failed(a.server().startFenced(LIMIT)))
+                .contains("left alone, and so is the server that runs there");
+        assertThat(a.look().process()).as("its processes are not asked").isNotEqualTo(ServerProcess.PRIMARY);
+        bench("INSERT INTO pgbench_branches VALUES (76, 0)");
+        stopByHand();
+        assertThat(a.look().process()).isEqualTo(ServerProcess.DOWN);
+
+        a.done(a.server().startFenced(LIMIT));
+
+        assertThat(a.look().process()).isEqualTo(ServerProcess.IN_RECOVERY);
+    }
+
+    @Test
+    void an_adopted_database_serves_gets_a_standby_and_starts_writable_again_once_it_is_released() throws IOException {
+        stopByHand();
+
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, 2);
+        assertThat(a.query("SHOW work_mem")).isEqualTo(List.of("9MB"));
+        assertThat(bench("SELECT count(*) FROM pgbench_accounts")).isEqualTo("100000");
+        bench("INSERT INTO pgbench_branches VALUES (77, 0)");
+        servers.makeStandby(b, a);
+        a.done(a.server().stopFast(LIMIT));
+
+        assertThat(a.failed(release(b).release(LIMIT))).contains("a server runs");
+        List<String> told = a.done(release(a).release(LIMIT));
+        startByHand();
+
+        assertThat(String.join("\n", told)).contains("standing fence");
+        assertThat(bench("INSERT INTO pgbench_branches VALUES (78, 0) RETURNING bid"))
+                .contains("78");
+        assertThat(bench("SELECT count(*) FROM pgbench_branches WHERE bid IN (77, 78)"))
+                .isEqualTo("2");
+        assertThat(bench("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"))
+                .isEqualTo("00000002");
+    }
+
+    /** The adoption may have to raise a value, or the settings of the cluster that the data were in may win. */
+    @Test
+    void what_is_recorded_for_all_nodes_wins_over_what_alter_system_said_before() throws IOException {
+        bench("ALTER SYSTEM SET max_replication_slots = 8");
+        bench("ALTER SYSTEM SET temp_buffers = '9MB'");
+        stopByHand();
+        PostgresSettings ofAll =
+                new PostgresSettings(Map.of("max_replication_slots", "14"), HbaText.CLOSING, List.of());
+        a.nodeSettings().recorded(new SettingsVersion(1, ofAll, "adoption of node-a", 1));
+
+        a.done(a.server().startFenced(LIMIT));
+
+        assertThat(a.query("SHOW max_replication_slots")).isEqualTo(List.of("14"));
+        assertThat(a.query("SHOW temp_buffers")).isEqualTo(List.of("9MB"));
+    }
+
+    /** If it failed, nothing else would tell a next founding whom the server let in. */
+    @Test
+    void the_settings_of_all_nodes_are_in_the_data_with_the_first_start() throws IOException {
+        stopByHand();
+        PostgresSettings ofAll = new PostgresSettings(Map.of("work_mem", "11MB"), HbaText.CLOSING, List.of());
+        a.nodeSettings().recorded(new SettingsVersion(1, ofAll, "adoption of node-a", 1));
+
+        a.done(a.server().startFenced(LIMIT));
+
+        assertThat(SettingsCopy.read(a.dataFile("quorate.settings"))).contains(ofAll);
+    }
+
+    /** Its owner may change his mind before the founding. */
+    @Test
+    void a_server_that_is_to_be_adopted_keeps_what_alter_system_has_set_until_its_first_start() throws Exception {
+        bench("ALTER SYSTEM SET work_mem = '11MB'");
+        stopByHand();
+        SettingsVersion same = new SettingsVersion(
+                1, new PostgresSettings(Map.of("work_mem", "11MB"), List.of(), List.of()), "adoption of node-a", 1);
+        a.nodeSettings().recorded(same);
+
+        a.nodeSettings().apply(same, LIMIT);
+        assertThat(Files.readString(a.dataFile("postgresql.auto.conf"))).contains("work_mem");
+
+        a.done(a.server().startFenced(LIMIT));
+        assertThat(Files.readString(a.dataFile("postgresql.auto.conf"))).doesNotContain("work_mem");
+        assertThat(a.query("SHOW work_mem")).isEqualTo(List.of("11MB"));
+    }
+
+    /** It would show at the first start under Quorate. */
+    @Test
+    void a_mistake_in_the_files_is_told_before_an_adoption() throws IOException {
+        stopByHand();
+        Files.writeString(a.dataFile("postgresql.conf"), "work_mem = 9XB\n");
+
+        assertThat(preflight().refusals())
+                .singleElement()
+                .asString()
+                .contains(a.dataFile("postgresql.conf").toString(), "work_mem");
+    }
+
+    @Test
+    void a_released_directory_comes_back_when_a_person_says_so() throws IOException {
+        stopByHand();
+        a.done(a.server().startFenced(LIMIT));
+        a.done(a.server().promote(new Timeline(4), new Epoch(4), SyncSet.NOBODY, () -> true, LIMIT));
+        a.done(a.server().stopFast(LIMIT));
+        a.done(release(a).release(LIMIT));
+
+        assertThat(a.failed(a.restartAgent().startFenced(LIMIT))).contains("detach-data --undo");
+        a.done(release(a).undo(LIMIT));
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, 5);
+        assertThat(bench("SELECT count(*) FROM pgbench_accounts")).isEqualTo("100000");
+    }
+
+    private static ReleaseData release(TestServer server) {
+        Guard none = new Guard(
+                Path.of("src/main/guard/guard.sh"),
+                server.settings().data(),
+                server.settings().state().resolveSibling("lease"),
+                new ProcUptimeClock(),
+                BootId.read());
+        return new ReleaseData(server.settings(), server.account(), server.processes(), none);
+    }
+
+    private AdoptionReport preflight() {
+        return new AdoptionPreflight(a.settings(), a.account(), a.processes()).check(LIMIT);
+    }
+
+    /** As superuser over whichever socket there is. */
+    private String bench(String sql) {
+        String socket = Files.exists(a.settings().data().resolveSibling(".s.PGSQL." + port()))
+                ? home()
+                : a.settings().state().resolve("socket").toString();
+        return run("psql", "-At", "-h", socket, "-p", port(), "-U", "postgres", "-d", "bench", "-c", sql)
+                .strip();
+    }
+
+    private void startByHand() {
+        Path log = Path.of(home(), "by-hand.log");
+        if (!a.byHand("pg_ctl", "start", "-w", "-D", data(), "-l", log.toString())
+                .isSuccess()) {
+            fail("PostgreSQL does not start: " + contentOf(log.toFile()));
+        }
+    }
+
+    private void stopByHand() {
+        run("pg_ctl", "stop", "-w", "-m", "fast", "-D", data());
+    }
+
+    private String run(String tool, String... arguments) {
+        ProgramRun run = a.byHand(tool, arguments);
+        assertThat(run.isSuccess()).as(tool + ": " + run.summary()).isTrue();
+        return run.output();
+    }
+
+    private String data() {
+        return a.settings().data().toString();
+    }
+
+    private String home() {
+        return String.valueOf(a.settings().data().getParent());
+    }
+
+    private String port() {
+        return String.valueOf(a.settings().port());
+    }
+}

@@ -1,0 +1,88 @@
+package io.quorate.agent.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.postgres.ReservedSpace;
+import io.quorate.agent.postgres.ServerAccount;
+import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.consensus.model.NodeId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What people are told of a server's configuration before its adoption, as far as files tell it. */
+class ConfigurationPreflightTest {
+    @TempDir
+    Path root;
+
+    private Path data;
+
+    @BeforeEach
+    void create() throws IOException {
+        data = Files.createDirectory(root.resolve("data"));
+    }
+
+    @Test
+    void a_role_that_has_the_name_of_the_applications_gets_another_password_and_that_is_said()
+            throws IOException, OperationFailed, InterruptedException {
+        assertThat(check().warnings())
+                .anyMatch(text -> text.contains("role shop already")
+                        && text.contains("new password")
+                        && text.contains(root.resolve("secrets").toString())
+                        && text.contains("postgres.application_role"));
+    }
+
+    @Test
+    void what_other_nodes_need_for_a_setting_stands_behind_it()
+            throws IOException, OperationFailed, InterruptedException {
+        Files.writeString(data.resolve("postgresql.auto.conf"), """
+                shared_preload_libraries = 'pg_stat_statements'
+                ssl_cert_file = '/etc/ssl/db1.pem'
+                archive_command = '/opt/archive %p'
+                lc_messages = 'de_DE.UTF-8'
+                work_mem = '8MB'
+                shared_buffers = '64GB'
+                """);
+
+        assertThat(check().shared())
+                .anyMatch(
+                        text -> text.startsWith("shared_preload_libraries") && text.endsWith("install it on each node"))
+                .anyMatch(text -> text.startsWith("ssl_cert_file") && text.endsWith("certificate of its agent"))
+                .anyMatch(text -> text.startsWith("archive_command") && text.endsWith("has to be there on each node"))
+                .anyMatch(text -> text.startsWith("lc_messages") && text.endsWith("each node needs that locale"))
+                .anyMatch(text -> text.startsWith("shared_buffers") && text.contains("without that much memory"))
+                .anyMatch(text -> text.startsWith("work_mem") && text.endsWith("auto.conf:5)"));
+    }
+
+    private AdoptionReport check() throws IOException, OperationFailed, InterruptedException {
+        ServerConfig settings = new ServerConfig(
+                "main",
+                new NodeId("node-a"),
+                Path.of("/bin"),
+                data,
+                root.resolve("state"),
+                "127.0.0.1",
+                5432,
+                root.resolve("own.conf"),
+                root.resolve("own_hba.conf"),
+                "postgres",
+                root.resolve("secrets"),
+                "shop",
+                "shop",
+                1L << 30,
+                new ReservedSpace(root, 0));
+        AdoptionReport.Draft draft = new AdoptionReport.Draft();
+        new ConfigurationPreflight(
+                        ServerContext.of(settings, ServerAccount.ofAgent(), new DataDirectoryProcesses(data)))
+                .check(draft, Deadline.in(Duration.ofSeconds(5)));
+        return draft.report();
+    }
+}

@@ -1,0 +1,40 @@
+package io.quorate.agent.adoption.importer;
+
+import io.quorate.agent.config.ConfigException;
+import io.quorate.consensus.model.NodeId;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Imports of texts that a test writes. */
+final class Imports {
+    private Imports() {}
+
+    static Imported of(String text, String... standbys) throws ConfigException {
+        return of(text, Optional.empty(), Map.of(), standbys);
+    }
+
+    static Imported of(String text, Optional<String> shown, Map<String, String> environment, String... standbys)
+            throws ConfigException {
+        Set<NodeId> others = Arrays.stream(standbys).map(NodeId::new).collect(Collectors.toSet());
+        return Migration.of(
+                new ForeignText("FILE", text),
+                new Migration.Known(
+                        Optional.empty(), others, shown.map(each -> new ForeignText("SHOWN", each)), environment));
+    }
+
+    static List<String> problems(String text) {
+        try {
+            throw new AssertionError("was taken: " + of(text));
+        } catch (ConfigException e) {
+            return e.problems();
+        }
+    }
+
+    static Imported.Node node(Imported imported) {
+        return imported.node().orElseThrow(() -> new AssertionError("no node in " + imported));
+    }
+}

@@ -1,0 +1,300 @@
+package io.quorate.agent.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.backup.model.KnownBackups.Proof;
+import io.quorate.agent.backup.model.RestorePoint;
+import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.backup.restore.FreshRestore;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.archive.ServerArchive;
+import io.quorate.agent.postgres.datadir.DataDirectoryLook;
+import io.quorate.agent.postgres.local.TestServer;
+import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Backups of one server by pgBackRest, into an encrypted repository. Of a whole cluster: BackupIT and RestoreIT of module deploy. */
+class ServerBackupsIT {
+    private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+
+    private TestServers servers;
+    private TestServer a;
+    private TestServer b;
+    private Path repository;
+    private Path ownFile;
+    private BackupPlan plan;
+    private final ServerBackups.Watcher watcher = phase -> {};
+
+    @BeforeEach
+    void create() throws Exception {
+        servers = TestServers.create(2);
+        a = servers.node(0);
+        b = servers.node(1);
+        repository = servers.root().resolve("repository");
+        TestServers.makeDirectory(repository);
+        ownFile = Files.writeString(
+                servers.root().resolve("pgbackrest.conf"),
+                "[global]\nrepo1-cipher-type=aes-256-cbc\nrepo1-cipher-pass=secret\ncompress-type=lz4\nrepo1-bundle=y\ndb-exclude=postgres\n"
+                        + "log-level-file=off\nlock-path=" + repository + "/locks\n");
+        plan = plan(Map.of());
+        archiving(a);
+        serve(a);
+        String unused = backups(a).createStanza(plan, LIMIT);
+        a.execute("CREATE TABLE t AS SELECT generate_series(1, 1000) AS id");
+    }
+
+    /** With a database system of its own. */
+    private void serve(TestServer server) {
+        server.done(server.server().initialise(LIMIT));
+        server.done(server.server().startFenced(LIMIT));
+        servers.promote(server, 2);
+    }
+
+    private BackupPlan plan(Map<String, String> more) {
+        Map<String, String> all = new HashMap<>(Map.of(
+                "backup.stanza",
+                "test",
+                "backup.repository",
+                repository.toString(),
+                "backup.config",
+                ownFile.toString()));
+        all.putAll(more);
+        return BackupPlan.of(all).orElseThrow();
+    }
+
+    private void archiving(TestServer server) throws IOException {
+        Files.writeString(
+                server.settings().userConfig(),
+                "archive_mode = on\narchive_command = 'pgbackrest " + String.join(" ", plan.whereabouts())
+                        + " --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\"'\n",
+                StandardOpenOption.CREATE,
+                StandardOpenOption.APPEND);
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        servers.close();
+    }
+
+    private static ServerBackups backups(TestServer server) {
+        return server.backups();
+    }
+
+    private Optional<String> keep() throws IOException, InterruptedException {
+        return backups(a).keep(plan, Set.of(), Optional.empty(), watcher, LIMIT);
+    }
+
+    private String prove() throws IOException, InterruptedException {
+        try {
+            return backups(a).prove(plan, phase -> {}, LIMIT);
+        } finally {
+            assertThat(backups(a).isProofLeft()).isFalse();
+        }
+    }
+
+    /** Returns the segment, when the archive has it. */
+    private String archived(String statement) {
+        a.execute(statement);
+        String segment = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
+        servers.await(
+                () -> Files.exists(a.dataFile("pg_wal/archive_status/" + segment + ".done")),
+                () -> segment + " is archived");
+        return segment;
+    }
+
+    private Path inRepository(String segment) throws IOException {
+        try (Stream<Path> all = Files.walk(repository)) {
+            return all.filter(file -> file.getFileName().toString().startsWith(segment + "-"))
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
+    private ActionResult<List<String>> restoreOnB(String wish) throws InterruptedException {
+        return new FreshRestore(b.settings(), b.account(), RestorePoint.of(plan, wish)).run(phase -> {});
+    }
+
+    @Test
+    void a_backup_is_proved_and_restored_on_a_new_host_and_neither_passes_over_a_gap() throws Exception {
+        a.execute("CREATE EXTENSION amcheck");
+        assertThat(keep()).hasValueSatisfying(made -> assertThat(made).startsWith("made the backup 2"));
+        assertThat(keep()).as("nothing else is due").isEmpty();
+        Path first = inRepository(archived("INSERT INTO t SELECT generate_series(1001, 1200)"));
+        String last = archived("INSERT INTO t SELECT generate_series(1201, 1500)");
+        Path aside = Files.move(first, repository.resolve("aside"));
+
+        assertThatThrownBy(this::prove).hasMessageContaining("cannot be replayed up to " + last);
+        assertThat(backups(a).lastProof()).isEmpty();
+        assertThat(b.failed(restoreOnB("latest"))).contains("the archive has a gap", last);
+        Files.writeString(first, "damaged");
+        assertThat(b.failed(restoreOnB("latest"))).contains("cannot be read from the archive");
+
+        Files.move(aside, first, StandardCopyOption.REPLACE_EXISTING);
+        String label = backups(a).list(plan, LIMIT).all().get(0).label();
+        String proof = prove();
+        assertThat(proof).contains(label, "read every table of");
+        // PostgreSQL 13 has no such program.
+        assertThat(proof.contains("pg_amcheck found no damage"))
+                .as(proof)
+                .isEqualTo(DataDirectoryLook.majorVersion(a.settings().data()).orElseThrow() >= 14);
+        assertThat(backups(a).lastProof().map(Proof::label)).contains(label);
+        b.done(restoreOnB("latest"));
+        assertThat(b.dataFile("pg_wal/archive_status/00000003.history.ready"))
+                .as("else the next restore ends before it")
+                .exists();
+        b.restartAgent();
+        b.done(b.server().startFenced(LIMIT));
+        assertThat(b.query("SELECT count(*) FROM t")).containsExactly("1500");
+        assertThat(b.failed(restoreOnB("latest"))).contains("there are data in");
+    }
+
+    @Test
+    void a_proof_never_writes_into_a_tablespace_that_was_made_after_the_backup() throws Exception {
+        assertThat(keep()).isPresent();
+        Path place = servers.root().resolve("fast");
+        TestServers.makeDirectory(place);
+        a.execute("CREATE TABLESPACE fast LOCATION '" + place + "'");
+        String made = archived("CREATE TABLE f TABLESPACE fast AS SELECT generate_series(1, 10) AS id");
+
+        assertThatThrownBy(this::prove).hasMessageContaining(made + " makes a tablespace");
+
+        assertThat(keep()).as("a backup is due for it").isPresent();
+        assertThat(keep()).isEmpty();
+        assertThat(prove()).contains("read every table");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_proof_finds_a_page_that_cannot_be_read() throws Exception {
+        a.execute("CHECKPOINT");
+        Path table = a.dataFile(a.query("SELECT pg_relation_filepath('t')").get(0));
+        Files.writeString(table, "x".repeat(100), StandardOpenOption.WRITE);
+        Files.writeString(ownFile, "checksum-page=n\n", StandardOpenOption.APPEND);
+        assertThat(keep()).isPresent();
+
+        assertThatThrownBy(this::prove).hasMessageContaining("cannot be read").hasMessageContaining("invalid page");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_backup_is_due_after_a_gap_in_the_archive_and_not_after_each_promotion() throws Exception {
+        assertThat(keep()).isPresent();
+        a.done(a.server().stopFast(LIMIT));
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, 3);
+        assertThat(keep()).isEmpty();
+
+        ServerArchive fed = a.upkeep().archive();
+        fed.heard(new WalPosition(new Timeline(2), new Lsn(1)));
+        List<String> unused = fed.look(List.of(), LIMIT);
+
+        assertThat(keep()).as("no node has the first segment").isPresent();
+        assertThat(keep()).isEmpty();
+    }
+
+    /** A nightly load: the lock is held when the last segment ends. */
+    @Test
+    @Tag("slow")
+    void a_proof_is_passed_while_a_table_is_locked() throws Exception {
+        assertThat(keep()).isPresent();
+        try (ServerSession load = a.openSession()) {
+            load.execute("BEGIN; TRUNCATE public.t");
+            assertThat(archived("CREATE TABLE other ()")).isNotEmpty();
+
+            assertThat(prove()).contains("read every table");
+        }
+    }
+
+    /** As people have it before Quorate. Nothing is made anew, and nothing removed. */
+    @Test
+    @Tag("slow")
+    void a_stanza_that_is_there_already_goes_on_with_all_its_backups() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            byHand("backup", "--type=full", "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal");
+        }
+
+        assertThat(keep()).isEmpty();
+        assertThat(backups(a).keep(plan, Set.of(), Optional.of("incr"), watcher, LIMIT))
+                .isPresent();
+        assertThat(backups(a).list(plan, LIMIT).all())
+                .extracting(StoredBackup::type)
+                .containsExactly("full", "full", "full", "incr");
+        assertThat(prove()).contains("I: restored it");
+    }
+
+    private void byHand(String... command) throws IOException, InterruptedException {
+        List<String> all = new ArrayList<>(a.account().commandPrefix());
+        all.add("pgbackrest");
+        all.addAll(plan.whereabouts());
+        reaching("pg1", a).forEach(option -> all.add("--" + option));
+        all.addAll(List.of(command));
+        ProgramRun run = new Programs().run(all, Map.of(), LIMIT);
+        assertThat(run.isSuccess()).as(run.summary()).isTrue();
+    }
+
+    private static List<String> reaching(String name, TestServer server) {
+        return List.of(
+                name + "-path=" + server.settings().data(),
+                name + "-port=" + server.settings().port(),
+                name + "-socket-path=" + server.settings().state().resolve("socket"),
+                name + "-user=" + server.settings().superuser());
+    }
+
+    @Test
+    @Tag("slow")
+    void a_standby_is_copied_where_pgbackrest_reaches_one_and_else_the_primary() throws Exception {
+        Files.writeString(
+                ownFile, "[test]\n" + String.join("\n", reaching("pg2", b)) + "\n", StandardOpenOption.APPEND);
+        plan = plan(Map.of("backup.from_standby", "on"));
+        assertThat(keep()).hasValueSatisfying(made -> assertThat(made).endsWith("F"));
+
+        servers.makeStandby(b, a);
+        assertThat(backups(a).keep(plan, Set.of(), Optional.of("full"), watcher, LIMIT))
+                .hasValueSatisfying(made -> assertThat(made).endsWith("F from a standby"));
+        assertThat(prove()).contains("read every table");
+    }
+
+    @Test
+    @Tag("slow")
+    void backups_of_another_database_are_left_alone_unless_the_cluster_had_it_before() throws Exception {
+        assertThat(keep()).isPresent();
+        long systemOfA = a.look().systemIdentifier().orElseThrow();
+        archiving(b);
+        serve(b);
+
+        assertThatThrownBy(() -> backups(b).keep(plan, Set.of(), Optional.empty(), watcher, LIMIT))
+                .hasMessageContaining("belongs to another database system")
+                .hasMessageContaining("--stanza");
+
+        assertThat(backups(b)
+                        .keep(plan(Map.of("backup.keep", "1")), Set.of(systemOfA), Optional.empty(), watcher, LIMIT))
+                .isPresent();
+        assertThat(backups(b).list(plan, LIMIT).all())
+                .extracting(StoredBackup::isFormer)
+                .containsExactly(true, false);
+    }
+}

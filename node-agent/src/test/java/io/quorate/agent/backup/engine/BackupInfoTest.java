@@ -1,0 +1,89 @@
+package io.quorate.agent.backup.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.agent.backup.model.StoredBackup;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class BackupInfoTest {
+    /** Of pgBackRest 2.45, without what is not read. */
+    private static final String TWO_SYSTEMS = """
+            [{"archive":[{"database":{"id":1},"id":"15-1","max":"000000030000000000000007","min":"000000030000000000000005"},
+             {"database":{"id":2},"id":"15-2","max":"000000070000000000000012","min":"00000004000000000000000D"}],
+            "backup":[{"database":{"id":1,"repo-key":1},"error":false,"info":{"delta":30484373,"repository":{"delta":4069007,"size":4069007},
+              "size":30484373},"label":"20261223-104625F","timestamp":{"start":1798022785,"stop":1798022789},"type":"full"},
+             {"database":{"id":2,"repo-key":1},"error":true,"info":{"delta":30607253,"repository":{"delta":4078156,"size":4078156},
+              "size":30607253},"label":"20261223-104711F","timestamp":{"start":1798022831,"stop":1798022834},"type":"full"}],
+            "db":[{"id":1,"system-id":7722449001220116543,"version":"15"},{"id":2,"system-id":7722449126828784897,"version":"15"}],
+            "name":"local","status":{"code":0,"message":"ok"}}]""";
+
+    @Test
+    void backups_are_told_with_the_system_that_they_are_of() throws IOException {
+        BackupInfo info = BackupInfo.parse(TWO_SYSTEMS);
+
+        assertThat(info.systems()).containsExactly(7722449001220116543L, 7722449126828784897L);
+        assertThat(info.backups())
+                .extracting(StoredBackup::label)
+                .containsExactly("20261223-104625F", "20261223-104711F");
+        assertThat(info.present())
+                .containsExactly(new StoredBackup(
+                        "20261223-104711F",
+                        "full",
+                        7722449126828784897L,
+                        false,
+                        Instant.ofEpochSecond(1798022831),
+                        Instant.ofEpochSecond(1798022834),
+                        Optional.empty(),
+                        30607253,
+                        4078156,
+                        true));
+        assertThat(info.lastSegment()).contains("000000070000000000000012");
+    }
+
+    /** The way back from a restore: the same system is in the stanza twice. */
+    @Test
+    void backups_of_before_are_former_ones_also_of_the_same_system() throws IOException {
+        BackupInfo info = BackupInfo.parse(TWO_SYSTEMS.replace(
+                "\"version\":\"15\"}],", "\"version\":\"15\"},{\"id\":3,\"system-id\":7722449001220116543}],"));
+        assertThat(info.backups()).hasSize(2);
+        assertThat(info.present()).isEmpty();
+        assertThat(info.lastSegment()).isEmpty();
+    }
+
+    @Test
+    void a_repository_that_cannot_be_read_is_no_empty_one() {
+        assertThatThrownBy(() -> BackupInfo.parse(
+                        "[{\"repo\":[{\"status\":{\"code\":99,\"message\":\"[PathOpenError] denied\"}}]}]"))
+                .hasMessageContaining("denied");
+        assertThatThrownBy(() -> BackupInfo.parse("")).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void whatever_is_cut_out_or_changed_is_read_or_refused() {
+        Random random = new Random(21);
+        for (int i = 0; i < 2_000; i++) {
+            StringBuilder text = new StringBuilder(TWO_SYSTEMS);
+            int at = random.nextInt(text.length());
+            text.replace(at, at + random.nextInt(4), String.valueOf("09F-.e\"[{ ".charAt(random.nextInt(10))));
+            try {
+                assertThat(BackupInfo.parse(text.toString()).backups()).hasSizeLessThan(3);
+            } catch (IOException refused) {
+                assertThat(refused).hasMessageMatching("(?s).+");
+            }
+        }
+    }
+
+    @Test
+    void a_stanza_that_is_not_made_yet_has_nothing() throws IOException {
+        BackupInfo info = BackupInfo.parse(
+                "[{\"backup\":[],\"db\":[],\"name\":\"x\",\"status\":{\"code\":1,\"message\":\"missing stanza path\"}}]");
+        assertThat(info.systems()).isEmpty();
+        assertThat(info.present()).isEmpty();
+        assertThat(BackupInfo.parse("[]").backups()).isEmpty();
+    }
+}

@@ -1,0 +1,215 @@
+package io.quorate.agent.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.AgentExit;
+import io.quorate.consensus.codec.MemberCodec;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.ratis.RaftDirectory;
+import io.quorate.proto.v1.ClusterServiceGrpc;
+import io.quorate.proto.v1.JoinReply;
+import io.quorate.proto.v1.JoinRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a node does on its own disks that is taken into a running cluster. */
+class JoiningTest {
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+
+    @TempDir
+    Path root;
+
+    private ThreeNodes nodes = new ThreeNodes(Path.of("/"));
+
+    @BeforeEach
+    void threeNodes() {
+        nodes = new ThreeNodes(root);
+    }
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        nodes.close();
+    }
+
+    private JoinReply reply(int incarnation) {
+        Member member = nodes.config("node-c").members().stream()
+                .filter(each -> each.id().equals(new NodeId("node-c")))
+                .findFirst()
+                .orElseThrow()
+                .withRaftIncarnation(incarnation);
+        return JoinReply.newBuilder().setMember(MemberCodec.toProto(member)).build();
+    }
+
+    /** What the coordinator says, which answers where node-a is. */
+    private void coordinate(Consumer<StreamObserver<JoinReply>> answer) throws Exception {
+        nodes.run("node-a", new ClusterServiceGrpc.ClusterServiceImplBase() {
+            @Override
+            public void join(JoinRequest request, StreamObserver<JoinReply> reply) {
+                answer.accept(reply);
+            }
+        });
+    }
+
+    private void coordinate(JoinReply answer) throws Exception {
+        coordinate(reply -> {
+            reply.onNext(answer);
+            reply.onCompleted();
+        });
+    }
+
+    private FoundingResult.Proceed start() throws Exception {
+        return (FoundingResult.Proceed) nodes.result(nodes.start("node-c", false, LIMIT));
+    }
+
+    @Test
+    void a_machine_that_is_restored_to_the_moment_before_its_first_start_does_not_join_twice() throws Exception {
+        new Joining(nodes.config("node-c")).take(reply(2), List.of());
+        coordinate(reply -> reply.onError(Status.FAILED_PRECONDITION
+                .withDescription("node-c has joined already: 'clusterctl member replace node-c'")
+                .asRuntimeException()));
+
+        FoundingResult.Refused refused = nodes.refused(nodes.start("node-c", false, LIMIT));
+
+        assertThat(refused.exit()).isEqualTo(AgentExit.NOT_FOUNDED);
+        assertThat(refused.message()).contains("'clusterctl member replace node-c'");
+        assertThat(nodes.hasMarker("node-c")).isFalse();
+    }
+
+    @Test
+    void a_machine_whose_member_was_taken_in_anew_since_does_not_join() throws Exception {
+        new Joining(nodes.config("node-c")).take(reply(2), List.of());
+        coordinate(reply(3));
+
+        assertThat(nodes.refused(nodes.start("node-c", false, LIMIT)).message())
+                .contains("'clusterctl member invite node-c'");
+    }
+
+    @Test
+    void a_first_start_that_nobody_answers_may_be_tried_again() throws Exception {
+        new Joining(nodes.config("node-c")).take(reply(2), List.of());
+
+        FoundingResult.Refused refused = nodes.refused(nodes.start("node-c", false, Duration.ofMillis(100)));
+
+        assertThat(refused.exit()).isEqualTo(AgentExit.PRECONDITION);
+        assertThat(refused.message()).contains("no coordinator was found");
+        assertThat(nodes.hasMarker("node-c")).isFalse();
+        coordinate(reply(2));
+        assertThat(start().raftIncarnation()).isEqualTo(2);
+    }
+
+    /** Every machine of the founding has been replaced since the node's file was written. */
+    @Test
+    void a_first_start_asks_those_who_were_members_when_the_node_was_taken_in() throws Exception {
+        Address member = nodes.runElsewhere(new ClusterServiceGrpc.ClusterServiceImplBase() {
+            @Override
+            public void join(JoinRequest request, StreamObserver<JoinReply> reply) {
+                reply.onNext(reply(2));
+                reply.onCompleted();
+            }
+        });
+        new Joining(nodes.config("node-c")).take(reply(2), List.of(member));
+
+        assertThat(start().raftIncarnation()).isEqualTo(2);
+    }
+
+    @Test
+    void a_node_that_was_taken_in_starts_under_its_raft_identity_now_and_later() throws Exception {
+        new Joining(nodes.config("node-c")).take(reply(4), List.of());
+        coordinate(reply(4));
+
+        assertThat(start().raftIncarnation()).isEqualTo(4);
+        assertThat(nodes.marker("node-c").hasJoined()).isTrue();
+        nodes.writeLog("node-c");
+        assertThat(start().raftIncarnation()).isEqualTo(4);
+    }
+
+    @Test
+    void it_can_be_asked_for_again_until_the_first_start() throws Exception {
+        new Joining(nodes.config("node-c")).take(reply(2), List.of());
+        new Joining(nodes.config("node-c")).take(reply(3), List.of());
+        coordinate(reply(3));
+
+        assertThat(start().raftIncarnation()).isEqualTo(3);
+    }
+
+    /** The agent was ended after it had made the directory, and before it had written down that it takes part. */
+    @Test
+    void a_first_start_that_was_broken_off_is_made_again() throws Exception {
+        new Joining(nodes.config("node-c")).take(reply(2), List.of());
+        new RaftDirectory(nodes.config("node-c").directories().raft(), "demo", "").begin();
+        new Joining(nodes.config("node-c")).check();
+        coordinate(reply(2));
+
+        assertThat(start().raftIncarnation()).isEqualTo(2);
+        assertThat(start().raftIncarnation()).as("and again, without a log yet").isEqualTo(2);
+    }
+
+    @Test
+    void a_lost_log_is_made_up_for_by_joining_and_by_nothing_else() throws Exception {
+        nodes.foundAll();
+        nodes.stopAnswering();
+        nodes.loseLog("node-c");
+        assertThat(nodes.refused(nodes.start("node-c", false, LIMIT)).message()).contains("its log is lost");
+
+        new Joining(nodes.config("node-c")).take(reply(2), List.of());
+        coordinate(reply(2));
+
+        assertThat(start().raftIncarnation()).isEqualTo(2);
+    }
+
+    @Test
+    void whoever_has_started_under_a_raft_identity_does_not_begin_anew_under_it() throws Exception {
+        new Joining(nodes.config("node-c")).take(reply(2), List.of());
+        coordinate(reply(2));
+        start();
+
+        assertThatThrownBy(() -> new Joining(nodes.config("node-c")).take(reply(2), List.of()))
+                .hasMessageContaining("clusterctl member replace node-c");
+    }
+
+    @Test
+    void it_founds_nothing() throws Exception {
+        new Joining(nodes.config("node-c")).take(reply(2), List.of());
+
+        assertThat(nodes.refused(nodes.start("node-c", true, LIMIT)).message())
+                .contains("start it without --bootstrap");
+    }
+
+    @Test
+    void a_node_with_a_log_has_nothing_to_join() throws Exception {
+        nodes.writeLog("node-c");
+
+        assertThatThrownBy(() -> new Joining(nodes.config("node-c")).check()).hasMessageContaining("holds a log");
+    }
+
+    @Test
+    void what_lies_beside_a_log_that_was_lost_is_named() throws Exception {
+        Path raft = nodes.config("node-c").directories().raft();
+        Path stray = Files.writeString(Files.createDirectories(raft).resolve("notes.txt"), "by hand");
+
+        assertThatThrownBy(() -> new Joining(nodes.config("node-c")).check()).hasMessageContaining(stray.toString());
+    }
+
+    @Test
+    void the_configuration_has_to_say_what_the_cluster_knows() {
+        JoinReply elsewhere = reply(2).toBuilder()
+                .setMember(reply(2).getMember().toBuilder().setRaftAddress("10.0.0.9:7400"))
+                .build();
+
+        assertThatThrownBy(() -> new Joining(nodes.config("node-c")).take(elsewhere, List.of()))
+                .hasMessageContaining("10.0.0.9:7400")
+                .hasMessageContaining("both must be the same");
+    }
+}

@@ -1,0 +1,334 @@
+package io.quorate.agent.bootstrap;
+
+import io.grpc.BindableService;
+import io.grpc.stub.StreamObserver;
+import io.quorate.agent.api.ApiServer;
+import io.quorate.agent.config.Address;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentConfig.Directories;
+import io.quorate.agent.config.AgentConfig.ListenAddresses;
+import io.quorate.agent.config.AgentConfig.RaftSettings;
+import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.transport.AgentTransport;
+import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.LeaseArithmetic;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.MemberKind;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.ports.FreePorts;
+import io.quorate.proto.v1.Participation;
+import io.quorate.proto.v1.PeerServiceGrpc;
+import io.quorate.proto.v1.ProbeReply;
+import io.quorate.proto.v1.ProbeRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+
+/** Three nodes on loopback that can be started, wiped and started again; what has founded goes on answering, as an agent would. */
+final class ThreeNodes {
+    private static final String CLUSTER = "demo";
+    private static final List<String> NAMES = List.of("node-a", "node-b", "node-c");
+    private static final long RESULT_TIMEOUT_SECONDS = 60;
+
+    private final Path root;
+    private Duration laggards = Duration.ofSeconds(RESULT_TIMEOUT_SECONDS);
+    private final Map<String, Integer> apiPorts = new TreeMap<>();
+    private final Set<FoundingResult.Proceed> answering = ConcurrentHashMap.newKeySet();
+    private final List<FoundingServer> servers = new ArrayList<>();
+    private final List<ApiServer> agents = new ArrayList<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+
+    ThreeNodes(Path root) {
+        this.root = root;
+        NAMES.forEach(name -> apiPorts.put(name, FreePorts.next()));
+    }
+
+    int apiPort(String name) {
+        return apiPorts.getOrDefault(name, 0);
+    }
+
+    Future<FoundingResult> start(String name, boolean bootstrap, Duration deadline) {
+        return start(config(name), bootstrap, deadline);
+    }
+
+    /** Another machine that takes itself for the same node, and is not where the others look for that. */
+    Future<FoundingResult> startTwin(String name, Duration deadline) {
+        return start(config(name, twin(name), FreePorts.next()), true, deadline);
+    }
+
+    void waitForLaggards(Duration time) {
+        laggards = time;
+    }
+
+    /** An agent that takes part until all others have founded, and is ended before it has written down that it has, too. */
+    void vanishInTheFounding(String name) throws IOException, InterruptedException {
+        NodeId node = new NodeId(name);
+        FoundingRecord word = new FoundingRecord(CLUSTER, node, FoundingRecord.newWord(), new TreeSet<>());
+        files(name).writeWord(word);
+        Map<NodeId, Address> others = new TreeMap<>();
+        NAMES.stream()
+                .filter(other -> !other.equals(name))
+                .forEach(other -> others.put(new NodeId(other), new Address("127.0.0.1", apiPort(other))));
+        Claims claims = new Claims(others.keySet(), Duration.ofMinutes(1), System::nanoTime);
+        ProbeResponder responder = ProbeResponder.of(
+                new FoundingFacts(CLUSTER, node, others.keySet(), true, Optional.empty(), true, Optional.of(word)),
+                Optional.of(claims));
+        FoundingServer server =
+                FoundingServer.start(config(name).listen().api(), responder, AgentTransport.plaintext());
+        try (VoterProbes probes = new VoterProbes(
+                CLUSTER, node, claims.own(), others, Duration.ofSeconds(2), AgentTransport.plaintext())) {
+            Awaitility.await().atMost(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS).until(() -> {
+                Map<NodeId, ProbeAnswer> answers = probes.askAll();
+                answers.forEach((other, answer) -> claims.answered(other, answer, "127.0.0.1"));
+                return answers.values().stream().allMatch(ProbeAnswer.Initialised.class::isInstance);
+            });
+        } finally {
+            server.stop();
+        }
+    }
+
+    /** Returns when each of the others has met somebody who waits to become this node. */
+    void awaitMeeting(String name, List<String> others) {
+        Map<NodeId, Address> addresses = new TreeMap<>();
+        others.forEach(other -> addresses.put(new NodeId(other), new Address("127.0.0.1", apiPort(other))));
+        try (VoterProbes probes = new VoterProbes(
+                CLUSTER, new NodeId(name), "", addresses, Duration.ofSeconds(2), AgentTransport.plaintext())) {
+            Awaitility.await()
+                    .atMost(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .until(() -> probes.askAll().values().stream()
+                            .allMatch(answer -> answer instanceof ProbeAnswer.NeverInitialised waiting
+                                    && waiting.claims().stream()
+                                            .anyMatch(
+                                                    claim -> claim.node().name().equals(name))));
+        }
+    }
+
+    private Path twin(String name) {
+        return root.resolve(name + "-twin");
+    }
+
+    boolean hasTwinsMarker(String name) throws IOException {
+        return new FoundingFiles(twin(name)).readMarker().isPresent();
+    }
+
+    /** The twin's disk is a copy of the node's, from before the founding. */
+    void copyWordToTwin(String name) throws IOException {
+        new FoundingFiles(twin(name)).writeWord(files(name).readWord().orElseThrow());
+    }
+
+    private Future<FoundingResult> start(AgentConfig config, boolean bootstrap, Duration deadline) {
+        FoundingTiming timing =
+                new FoundingTiming(Optional.of(deadline), Duration.ofMillis(50), Duration.ofSeconds(2), laggards);
+        return threads.submit(() -> {
+            FoundingResult result =
+                    new FoundingProcess(config, timing, Rest.SLEEP, AgentTransport.plaintext()).run(bootstrap);
+            if (result instanceof FoundingResult.Proceed proceed) {
+                answering.add(proceed);
+            }
+            return result;
+        });
+    }
+
+    void foundAll() throws Exception {
+        List<Future<FoundingResult>> results = new ArrayList<>();
+        NAMES.forEach(name -> results.add(start(name, true, Duration.ofSeconds(40))));
+        for (Future<FoundingResult> result : results) {
+            isFoundedNow(result);
+        }
+    }
+
+    FoundingResult result(Future<FoundingResult> future) throws Exception {
+        return future.get(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    boolean isFoundedNow(Future<FoundingResult> future) throws Exception {
+        FoundingResult result = result(future);
+        if (result instanceof FoundingResult.Proceed proceed) {
+            return proceed.isFoundedNow();
+        }
+        throw new AssertionError("expected to proceed, found " + result);
+    }
+
+    FoundingResult.Refused refused(Future<FoundingResult> future) throws Exception {
+        FoundingResult result = result(future);
+        if (result instanceof FoundingResult.Refused refused) {
+            return refused;
+        }
+        throw new AssertionError("expected a refusal, found " + result);
+    }
+
+    /** Every node that has founded goes down. */
+    void stopAnswering() throws InterruptedException {
+        for (FoundingResult.Proceed proceed : answering) {
+            proceed.stopAnswering();
+        }
+        for (FoundingServer server : servers) {
+            server.stop();
+        }
+        agents.forEach(ApiServer::close);
+    }
+
+    /** The node's agent has got beyond the founding, and offers this. */
+    void run(String name, BindableService service) throws Exception {
+        stop(name);
+        agents.add(ApiServer.start(
+                config(name).listen().api().toSocketAddress(),
+                "listen.api",
+                List.of(service),
+                AgentTransport.plaintext()));
+    }
+
+    /** Somewhere that no node's file names. */
+    Address runElsewhere(BindableService service) throws Exception {
+        Address address = new Address("127.0.0.1", FreePorts.next());
+        agents.add(
+                ApiServer.start(address.toSocketAddress(), "listen.api", List.of(service), AgentTransport.plaintext()));
+        return address;
+    }
+
+    /** The node's agent runs again, and knows this of whoever asks. */
+    void runKnowing(String name, Participation participation) throws Exception {
+        ProbeReply marker = ProbeResponder.of(running(name)).answer(ProbeRequest.getDefaultInstance());
+        ProbeReply answer = marker.toBuilder().setParticipation(participation).build();
+        run(name, new PeerServiceGrpc.PeerServiceImplBase() {
+            @Override
+            public void probe(ProbeRequest request, StreamObserver<ProbeReply> reply) {
+                reply.onNext(answer);
+                reply.onCompleted();
+            }
+        });
+    }
+
+    /** The node's agent runs again: it answers from its marker. */
+    void answerAsRunning(String name) throws IOException {
+        servers.add(FoundingServer.start(
+                config(name).listen().api(), ProbeResponder.of(running(name)), AgentTransport.plaintext()));
+    }
+
+    private FoundingFacts running(String name) throws IOException {
+        return new FoundingFacts(
+                CLUSTER, new NodeId(name), Set.of(), false, files(name).readMarker(), false, Optional.empty());
+    }
+
+    /** The node goes down and loses its disks. */
+    void wipe(String name) throws IOException, InterruptedException {
+        stop(name);
+        delete(root.resolve(name));
+    }
+
+    void removeMarker(String name) throws IOException, InterruptedException {
+        stop(name);
+        Files.delete(files(name).marker());
+    }
+
+    void forgetMarkerButKeepWord(String name) throws IOException, InterruptedException {
+        FoundingRecord marker = marker(name);
+        removeMarker(name);
+        files(name).writeWord(marker.withAll(new TreeSet<>()));
+    }
+
+    private void stop(String name) throws InterruptedException {
+        for (FoundingResult.Proceed proceed : answering) {
+            if (proceed.responder()
+                    .answer(ProbeRequest.getDefaultInstance())
+                    .getNode()
+                    .equals(name)) {
+                proceed.stopAnswering();
+            }
+        }
+    }
+
+    /** As after a start of the Raft server. */
+    void runLog(String name) throws IOException {
+        try (Stream<Path> groups = Files.list(config(name).directories().raft())) {
+            for (Path group : groups.toList()) {
+                Files.writeString(group.resolve("last-run"), "a boot");
+            }
+        }
+    }
+
+    void loseLog(String name) throws IOException {
+        delete(config(name).directories().raft());
+    }
+
+    void writeLog(String name) throws IOException {
+        Path current = Files.createDirectories(config(name).directories().raft().resolve("group/current"));
+        Files.writeString(current.resolve("raft-meta"), "term");
+    }
+
+    FoundingFiles files(String name) {
+        return new FoundingFiles(config(name).directories().state());
+    }
+
+    FoundingRecord marker(String name) throws IOException {
+        return files(name).readMarker().orElseThrow(() -> new AssertionError(name + " has no marker"));
+    }
+
+    boolean hasMarker(String name) throws IOException {
+        return files(name).readMarker().isPresent();
+    }
+
+    void close() throws InterruptedException {
+        threads.shutdownNow();
+        stopAnswering();
+        if (!threads.awaitTermination(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            throw new AssertionError("a founding did not end");
+        }
+    }
+
+    AgentConfig config(String name) {
+        return config(name, root.resolve(name), apiPort(name));
+    }
+
+    private AgentConfig config(String name, Path own, int apiPort) {
+        Address api = new Address("127.0.0.1", apiPort);
+        return new AgentConfig(
+                CLUSTER,
+                new NodeId(name),
+                new Directories(own, own.resolve("raft"), own.resolve("secrets"), own.resolve("lease")),
+                NAMES.stream().map(this::member).toList(),
+                new ListenAddresses(new Address("127.0.0.1", 1), api, Optional.empty(), Optional.empty()),
+                Optional.empty(),
+                new AgentConfig.Hooks(Optional.empty(), Duration.ofSeconds(10)),
+                CrashPolicy.DEFAULT,
+                ClusterSettings.DEFAULT,
+                LeaseArithmetic.GUARD_STOP_TIME,
+                new RaftSettings(Duration.ofMillis(500), Duration.ofMillis(900), 0),
+                Duration.ofMillis(500),
+                true);
+    }
+
+    private Member member(String name) {
+        String api = "127.0.0.1:" + apiPort(name);
+        return new Member(new NodeId(name), MemberKind.WITNESS, "127.0.0.1:1", api, "", 50, Member.FIRST_INCARNATION);
+    }
+
+    private static void delete(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.walk(directory)) {
+            entries.sorted(Comparator.reverseOrder()).forEach(entry -> {
+                try {
+                    Files.delete(entry);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package io.quorate.agent.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.api.ApiServer;
+import io.quorate.agent.config.Address;
+import io.quorate.agent.transport.TestAuthority;
+import io.quorate.consensus.model.NodeId;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class VoterProbesTest {
+    private static final NodeId N2 = new NodeId("n2");
+
+    @TempDir
+    private Path directory;
+
+    /** Secrets that were made on two hosts, and not copied from one to the other, are the usual mistake. */
+    @Test
+    void a_voter_with_another_authority_is_told_from_one_that_does_not_listen() throws Exception {
+        TestAuthority own = TestAuthority.in(directory.resolve("own"));
+        TestAuthority others = TestAuthority.in(directory.resolve("others"));
+        try (ApiServer stranger = ApiServer.start(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        "listen.api",
+                        List.of(),
+                        others.agent("n2"));
+                VoterProbes probes = new VoterProbes(
+                        "demo",
+                        new NodeId("n1"),
+                        "",
+                        Map.of(N2, new Address("127.0.0.1", stranger.port())),
+                        Duration.ofSeconds(20),
+                        own.agent("n1"))) {
+            assertThat(probes.askAll())
+                    .containsEntry(
+                            N2,
+                            new ProbeAnswer.None(
+                                    "is not trusted: the certificate of the other side was signed by another"
+                                            + " authority than this node's (" + own.fingerprint()
+                                            + "): each cluster has one, and all its nodes the same"));
+        }
+    }
+}

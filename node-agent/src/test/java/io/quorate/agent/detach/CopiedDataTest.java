@@ -1,0 +1,134 @@
+package io.quorate.agent.detach;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.datadir.DataIncarnation;
+import io.quorate.agent.postgres.datadir.Problems;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CopiedDataTest {
+    @TempDir
+    Path directory;
+
+    private Path copy;
+
+    @BeforeEach
+    void create() throws IOException {
+        copy = Files.createDirectories(directory.resolve("copy"));
+        Files.createDirectories(copy.resolve("pg_replslot"));
+        Files.createDirectories(copy.resolve("pg_wal"));
+        Files.writeString(copy.resolve("PG_VERSION"), "15\n");
+        new StandingFence(copy).restore();
+    }
+
+    private ActionResult<List<String>> release(Path own) {
+        return new CopiedData(Optional.of(own), copy).release();
+    }
+
+    @Test
+    void a_copy_becomes_a_directory_that_postgresql_can_recover_and_a_second_time_changes_nothing() throws IOException {
+        Files.createFile(copy.resolve("pg_wal/00000002.history"));
+
+        assertThat(release(directory.resolve("own")))
+                .isInstanceOfSatisfying(
+                        ActionResult.Done.class,
+                        done -> assertThat(done.value())
+                                .asString()
+                                .contains(
+                                        "history files of timelines [2]",
+                                        "took the standing fence off",
+                                        "recovery.signal"));
+
+        assertThat(new StandingFence(copy).isPlaceFree()).isTrue();
+        assertThat(release(directory.resolve("own")))
+                .isInstanceOfSatisfying(
+                        ActionResult.Done.class,
+                        done -> assertThat(done.value()).asString().contains("nothing was changed"));
+    }
+
+    @Test
+    void the_data_of_a_node_are_no_copy_whatever_they_are_called() throws IOException {
+        Path own = Files.createSymbolicLink(directory.resolve("own"), copy);
+
+        assertThat(release(own))
+                .isInstanceOfSatisfying(
+                        ActionResult.Failed.class,
+                        refused -> assertThat(refused.reason()).contains("is no copy", "detach-data"));
+
+        assertThat(new StandingFence(copy).stands()).isTrue();
+    }
+
+    @Test
+    void what_holds_no_data_is_refused() throws IOException {
+        Files.delete(copy.resolve("PG_VERSION"));
+
+        assertThat(release(directory.resolve("own")))
+                .isInstanceOfSatisfying(
+                        ActionResult.Failed.class,
+                        refused -> assertThat(refused.reason()).contains("it has no PG_VERSION"));
+    }
+
+    /** A snapshot and rsync keep links: a server in the copy would write into the node's own WAL. */
+    @Test
+    void a_copy_whose_links_lead_into_the_data_of_a_node_is_refused() throws IOException {
+        Path wal = Files.createDirectories(directory.resolve("wal"));
+        Path own = Files.createDirectories(directory.resolve("own"));
+        Files.createSymbolicLink(own.resolve("pg_wal"), wal);
+        Files.delete(copy.resolve("pg_wal"));
+        Files.createSymbolicLink(copy.resolve("pg_wal"), wal);
+        Path placeholder = Files.createFile(wal.resolve("00000003.history"));
+
+        ActionResult<List<String>> released = release(own);
+
+        assertThat(placeholder).as("a file of the node's").exists();
+        assertThat(released).isInstanceOf(ActionResult.Failed.class);
+        assertThat(new StandingFence(copy).stands()).isTrue();
+    }
+
+    /** Its agent is stopped, and has another file than the one that was read. */
+    @Test
+    void the_data_of_a_node_are_no_copy_when_its_configuration_is_not_known() throws Exception {
+        Path state = Files.createDirectories(directory.resolve("state"));
+        Files.write(
+                Files.createDirectories(copy.resolve("global")).resolve("pg_control"),
+                new byte[] {1, 2, 3, 4, 5, 6, 7, 8});
+        Files.writeString(
+                copy.resolve("postmaster.opts"),
+                "/usr/lib/postgresql/15/bin/postgres \"-D\" \"" + copy + "\" \"-c\" \"config_file="
+                        + state.resolve("postgresql.conf") + "\"\n");
+        ServerFiles files = new ServerFiles(copy, state);
+        DurableFiles writer = DurableFiles.ownedBy(FileOwner.of(copy));
+        new DataIncarnation(
+                        files, writer, new UnfinishedRejoin(files, writer, UnfinishedRejoin.Hook.NONE), new Problems())
+                .renew();
+
+        assertThat(new CopiedData(Optional.empty(), copy).release()).isInstanceOf(ActionResult.Failed.class);
+        assertThat(new StandingFence(copy).stands()).isTrue();
+    }
+
+    /** PostgreSQL takes the number of any server on this host for the copy's, such as the node's, and does not start. */
+    @Test
+    void a_snapshot_of_a_running_server_does_not_name_its_process_any_more() throws IOException {
+        Files.writeString(
+                copy.resolve("postmaster.pid"), ProcessHandle.current().pid() + "\n");
+        Files.writeString(copy.resolve("postmaster.opts"), "postgres \"-D\" \"/var/lib/quorate/data\"\n");
+
+        assertThat(release(directory.resolve("own"))).isInstanceOf(ActionResult.Done.class);
+
+        assertThat(copy.resolve("postmaster.pid")).doesNotExist();
+        assertThat(copy.resolve("postmaster.opts")).doesNotExist();
+    }
+}

@@ -1,0 +1,92 @@
+package io.quorate.agent.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.cli.DataDirectoryWork.Report;
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.ConfigFile;
+import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.LastServer;
+import io.quorate.agent.os.StandInServer;
+import io.quorate.agent.service.AgentLockTest;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the commands about a data directory do around the adapter. */
+class LocalDataDirectoriesTest {
+    private static final String GROUP = "0a1b2c3d-0000-4000-8000-000000000000";
+
+    @TempDir
+    private Path directory;
+
+    private final LocalDataDirectories work = new LocalDataDirectories();
+    private AgentConfig config;
+
+    @BeforeEach
+    void write_the_agents_file() throws Exception {
+        Path file = Files.writeString(directory.resolve("agent.yaml"), """
+                cluster: demo
+                node: node-a
+                state_directory: %1$s/state
+                raft_directory: %1$s/raft
+                peers: [{name: node-a, raft: "127.0.0.1:1", api: "127.0.0.1:2", postgres: "127.0.0.1:3"}]
+                postgres: {data: %1$s/data, binaries: /srv/bin}
+                """.formatted(directory));
+        config = ConfigFile.read(file, Map.of()).config();
+    }
+
+    /** Also while it still waits for the other nodes, and has no log. */
+    @Test
+    void data_are_neither_given_back_nor_taken_again_while_an_agent_runs() throws Exception {
+        Process agent = AgentLockTest.start(directory.resolve("state"));
+        try {
+            assertThat(agent.inputReader().readLine()).isEqualTo("true");
+            assertRefused();
+        } finally {
+            agent.destroyForcibly();
+        }
+    }
+
+    /** As Ratis holds its log. */
+    @Test
+    void nor_while_one_of_the_first_release_does() throws Exception {
+        Path lock = Files.createDirectories(directory.resolve("raft").resolve(GROUP))
+                .resolve("in_use.lock");
+        try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                FileLock held = channel.lock()) {
+            assertThat(held.isValid()).isTrue();
+            assertRefused();
+        }
+    }
+
+    /** The guards are there for it. */
+    @Test
+    void nor_while_the_nodes_server_runs_in_a_directory_that_was_renamed() throws Exception {
+        Path lease = Files.createDirectories(config.directories().lease());
+        try (StandInServer server = new StandInServer(directory)) {
+            server.startPostmaster();
+            assertThat(new DataDirectoryProcesses(
+                                    server.dataDirectory(), LastServer.in(lease, BootId.read()), () -> false)
+                            .postmaster())
+                    .isPresent();
+            Files.move(server.dataDirectory(), directory.resolve("aside"));
+
+            assertThat(work.release(config).lines()).singleElement().asString().contains("a server runs");
+        }
+    }
+
+    private void assertRefused() {
+        for (Report report : new Report[] {work.release(config), work.takeBack(config)}) {
+            assertThat(report.isDone()).isFalse();
+            assertThat(report.lines()).singleElement().asString().contains("an agent of node-a runs");
+        }
+    }
+}

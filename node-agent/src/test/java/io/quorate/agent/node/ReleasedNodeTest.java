@@ -1,0 +1,39 @@
+package io.quorate.agent.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.ConfigFile;
+import io.quorate.agent.detach.ReleaseFile;
+import io.quorate.consensus.model.NodeId;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReleasedNodeTest {
+    @TempDir
+    private Path root;
+
+    /** Debian has pg_ctl on nobody's path. */
+    @Test
+    void the_owner_of_the_data_is_told_a_command_that_works_as_it_stands() throws Exception {
+        Path file = Files.writeString(
+                root.resolve("agent.yaml"),
+                "cluster: demo\nnode: a\nstate_directory: " + root + "/state\nraft_directory: " + root
+                        + "/raft\nsecrets_directory: " + root + "/secrets\n"
+                        + "peers:\n  - {name: a, raft: \"127.0.0.1:7400\", api: \"127.0.0.1:7401\", postgres: \"127.0.0.1:5432\"}\n"
+                        + "postgres:\n  data: /srv/main\n  binaries: /opt/pg/bin\n");
+        AgentConfig config = ConfigFile.read(file, Map.of()).config();
+        Files.createDirectories(config.directories().state());
+        new ReleaseFile(config.directories().state()).write(new ReleaseFile.Note(new NodeId("a"), "olga", true, true));
+        List<String> told = new ArrayList<>();
+
+        assertThat(new ReleasedNode(config, told::add).end()).isPresent();
+
+        assertThat(told).singleElement().asString().contains("'/opt/pg/bin/pg_ctl -D /srv/main start' as user ");
+    }
+}

@@ -1,0 +1,293 @@
+package io.quorate.agent.os;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DataDirectoryProcessesTest {
+    private static final Duration DEADLINE = Duration.ofSeconds(20);
+    private static final BootId BOOT = new BootId("this-boot");
+
+    private final AtomicBoolean isOthers = new AtomicBoolean();
+    private StandInServer server;
+    private DataDirectoryProcesses processes;
+
+    @TempDir
+    private Path directory;
+
+    @BeforeEach
+    void set_up() {
+        server = new StandInServer(directory);
+        processes = new DataDirectoryProcesses(server.dataDirectory());
+    }
+
+    @AfterEach
+    void end_what_is_left() {
+        server.close();
+    }
+
+    @Test
+    void a_directory_without_a_server_has_no_process() {
+        assertThat(processes.all()).isEmpty();
+        assertThat(processes.postmaster()).isEmpty();
+        assertThat(processes.endAll(Duration.ZERO)).isTrue();
+    }
+
+    @Test
+    void a_directory_that_does_not_exist_has_no_process() {
+        assertThat(new DataDirectoryProcesses(directory.resolve("missing")).all())
+                .isEmpty();
+    }
+
+    @Test
+    void all_processes_of_the_directory_are_found_and_no_other() throws IOException {
+        long postmaster = server.startPostmaster();
+        long backend = server.startBackend();
+        server.startShell();
+        server.startElsewhere(directory);
+
+        assertThat(processes.all()).containsExactlyInAnyOrder(postmaster, backend);
+        assertThat(processes.postmaster()).contains(postmaster);
+
+        Path link = Files.createSymbolicLink(directory.resolve("link"), server.dataDirectory());
+        assertThat(new DataDirectoryProcesses(link).all()).containsExactlyInAnyOrder(postmaster, backend);
+    }
+
+    @Test
+    void who_works_on_somebody_elses_data_is_none_of_them() {
+        isOthers.set(true);
+        DataDirectoryProcesses own = remembering(directory, BOOT);
+        long postmaster = server.startPostmaster();
+
+        assertThat(own.all()).isEmpty();
+        assertThat(own.postmaster()).isEmpty();
+        assertThat(own.endAll(DEADLINE)).isTrue();
+        assertThat(StandInServer.isLiving(postmaster)).isTrue();
+        assertThat(directory.resolve("postmaster")).as("told to the guards").doesNotExist();
+    }
+
+    /** Whatever has become of its files. */
+    @Test
+    void a_server_that_was_one_of_them_stays_so_until_it_ends_and_the_next_one_there_is_none() {
+        DataDirectoryProcesses own = remembering(directory, BOOT);
+        long before = server.startPostmaster();
+        assertThat(own.postmaster()).contains(before);
+        isOthers.set(true);
+        assertThat(remembering(directory, BOOT).all()).as("for the next agent").containsExactly(before);
+
+        StandInServer.signal("-KILL", before);
+        StandInServer.awaitTrue("its end", () -> !StandInServer.isLiving(before));
+        long next = server.startPostmaster();
+
+        assertThat(own.all()).isEmpty();
+        assertThat(remembering(directory, BOOT).endAll(DEADLINE)).isTrue();
+        assertThat(own.endAll(DEADLINE)).isTrue();
+        assertThat(StandInServer.isLiving(next)).isTrue();
+    }
+
+    @Test
+    void a_zombie_is_dead() {
+        long zombie = server.startZombie();
+
+        assertThat(ProcessStatus.of(zombie)).isPresent();
+        assertThat(processes.all()).isEmpty();
+        server.recordPostmaster(zombie);
+        assertThat(processes.postmaster()).isEmpty();
+        assertThat(processes.endAll(DEADLINE)).isTrue();
+    }
+
+    @Test
+    void a_recycled_pid_in_the_pid_file_is_not_the_postmaster() {
+        long postmaster = server.startProcess();
+        long shell = server.startShell();
+
+        server.recordPostmaster(shell);
+
+        assertThat(processes.postmaster()).contains(postmaster);
+    }
+
+    @Test
+    void a_postmaster_without_a_readable_pid_file_is_found() throws IOException {
+        long postmaster = server.startProcess();
+        server.startBackend();
+
+        assertThat(processes.postmaster()).contains(postmaster);
+        Files.writeString(server.dataDirectory().resolve("postmaster.pid"), "");
+        assertThat(processes.postmaster()).contains(postmaster);
+        Files.writeString(server.dataDirectory().resolve("postmaster.pid"), "not a number\n");
+        assertThat(processes.postmaster()).contains(postmaster);
+    }
+
+    @Test
+    void a_backend_that_outlived_its_postmaster_is_no_postmaster() {
+        long backend = server.startBackend();
+
+        assertThat(processes.postmaster()).isEmpty();
+        assertThat(processes.all()).containsExactly(backend);
+    }
+
+    @Test
+    void ending_leaves_no_process_of_the_server_and_touches_no_other() {
+        long postmaster = server.startPostmaster();
+        long backend = server.startBackend();
+        long stopped = server.startBackend();
+        StandInServer.stop(stopped);
+        long shell = server.startShell();
+        long elsewhere = server.startElsewhere(directory);
+
+        assertThat(processes.endAll(DEADLINE)).isTrue();
+
+        assertThat(processes.all()).isEmpty();
+        assertThat(List.of(postmaster, backend, stopped)).noneMatch(StandInServer::isLiving);
+        assertThat(List.of(shell, elsewhere)).allMatch(StandInServer::isLiving);
+    }
+
+    @Test
+    void a_stopped_postmaster_is_ended() {
+        long postmaster = server.startPostmaster();
+        StandInServer.stop(postmaster);
+
+        assertThat(processes.endAll(DEADLINE)).isTrue();
+
+        assertThat(StandInServer.isLiving(postmaster)).isFalse();
+    }
+
+    @Test
+    void a_shell_named_by_a_stale_pid_file_survives_an_ending() {
+        server.startProcess();
+        long shell = server.startShell();
+        server.recordPostmaster(shell);
+
+        assertThat(processes.endAll(DEADLINE)).isTrue();
+
+        assertThat(StandInServer.isLiving(shell)).isTrue();
+    }
+
+    @Test
+    void an_interrupt_neither_shortens_an_ending_nor_is_lost() {
+        long postmaster = server.startPostmaster();
+
+        Thread.currentThread().interrupt();
+        boolean isEnded = processes.endAll(DEADLINE);
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(isEnded).isTrue();
+        assertThat(StandInServer.isLiving(postmaster)).isFalse();
+    }
+
+    @Test
+    void a_server_whose_directory_was_renamed_is_still_its_server_and_is_ended() throws IOException {
+        long postmaster = server.startPostmaster();
+        long backend = server.startBackend();
+        assertThat(processes.postmaster()).contains(postmaster);
+        assertThat(processes.displacedTo()).isEmpty();
+
+        Path elsewhere = Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
+
+        assertThat(processes.postmaster()).contains(postmaster);
+        assertThat(processes.displacedTo()).contains(elsewhere.toRealPath().toString());
+        assertThat(processes.all()).containsExactlyInAnyOrder(postmaster, backend);
+        assertThat(processes.endAll(DEADLINE)).isTrue();
+        assertThat(List.of(postmaster, backend)).noneMatch(StandInServer::isLiving);
+        assertThat(processes.displacedTo()).isEmpty();
+    }
+
+    @Test
+    void sessions_that_are_left_in_a_renamed_directory_count_beside_a_server_in_a_new_one() throws IOException {
+        long postmaster = server.startPostmaster();
+        long backend = server.startBackend();
+        assertThat(processes.postmaster()).contains(postmaster);
+        Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
+        StandInServer.signal("-KILL", postmaster);
+        StandInServer.awaitTrue("postmaster ended", () -> !StandInServer.isLiving(postmaster));
+
+        Files.createDirectory(server.dataDirectory());
+        long second = server.startPostmaster();
+
+        assertThat(processes.postmaster()).contains(second);
+        assertThat(processes.displacedTo()).isPresent();
+        assertThat(processes.all()).containsExactlyInAnyOrder(backend, second);
+    }
+
+    @Test
+    void the_next_agent_knows_the_server_of_a_renamed_directory() throws IOException {
+        Path lease = Files.createDirectory(directory.resolve("lease"));
+        long postmaster = server.startPostmaster();
+        DataDirectoryProcesses first = remembering(lease, BOOT);
+        assertThat(first.postmaster()).contains(postmaster);
+        assertThat(first.isKnownToGuards()).isTrue();
+        Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
+
+        assertThat(remembering(lease, BOOT).postmaster()).contains(postmaster);
+        assertThat(remembering(lease, new BootId("another-boot")).all()).isEmpty();
+    }
+
+    @Test
+    void the_next_agent_finds_what_the_last_server_has_left_but_no_strangers_in_its_directory() throws IOException {
+        Path lease = Files.createDirectory(directory.resolve("lease"));
+        long postmaster = server.startPostmaster();
+        long orphan = server.startBackend();
+        assertThat(remembering(lease, BOOT).postmaster()).contains(postmaster);
+        Path elsewhere = Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
+        StandInServer.signal("-KILL", postmaster);
+        StandInServer.awaitTrue("postmaster ended", () -> !StandInServer.isLiving(postmaster));
+
+        server.startElsewhere(elsewhere);
+
+        assertThat(remembering(lease, BOOT).all()).containsExactly(orphan);
+    }
+
+    @Test
+    void what_is_no_record_of_a_server_names_none() throws IOException {
+        long postmaster = server.startPostmaster();
+        long started = ProcessStatus.of(postmaster).orElseThrow().started();
+        Path lease = Files.createDirectory(directory.resolve("lease"));
+        Files.move(server.dataDirectory(), directory.resolve("elsewhere"));
+        String whole = BOOT + " " + postmaster + " " + started + " (dev=1,ino=2)\n";
+
+        for (String line :
+                List.of("", whole.strip(), whole.substring(0, 20), whole.replace(" " + started, " " + (started + 1)))) {
+            Files.writeString(lease.resolve("postmaster"), line);
+            assertThat(remembering(lease, BOOT).postmaster()).as(line).isEmpty();
+        }
+        Files.writeString(lease.resolve("postmaster"), whole);
+        assertThat(remembering(lease, BOOT).postmaster()).contains(postmaster);
+    }
+
+    @Test
+    void guards_that_cannot_be_told_do_not_know_the_server() throws IOException {
+        long postmaster = server.startPostmaster();
+        Path lease = directory.resolve("lease");
+        DataDirectoryProcesses told = remembering(lease, BOOT);
+        assertThat(told.postmaster()).contains(postmaster);
+        assertThat(told.isKnownToGuards()).isFalse();
+
+        Files.createDirectory(lease);
+
+        assertThat(told.postmaster()).contains(postmaster);
+        assertThat(told.isKnownToGuards()).isTrue();
+    }
+
+    private DataDirectoryProcesses remembering(Path lease, BootId boot) {
+        return new DataDirectoryProcesses(server.dataDirectory(), LastServer.in(lease, boot), isOthers::get);
+    }
+
+    @Test
+    void a_name_with_parentheses_and_blanks_is_read() {
+        String others = "12 12 0 -1 4194560 90 0 0 0 1 2 3 4 20 0 1 0 8213 2654208 237";
+        assertThat(ProcessStatus.parse("12 (a) Z (b) S 7 " + others))
+                .isEqualTo(new ProcessStatus("a) Z (b", 'S', 7, 8213));
+        assertThat(ProcessStatus.parse("12 (postgres) Z 1 " + others).isDead()).isTrue();
+        assertThat(ProcessStatus.parse("12 (postgres) T 1 " + others).isStopped())
+                .isTrue();
+    }
+}

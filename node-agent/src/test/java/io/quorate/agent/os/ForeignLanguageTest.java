@@ -1,0 +1,55 @@
+package io.quorate.agent.os;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** On a machine with German messages the system's errors reach Java in German. */
+class ForeignLanguageTest {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void processes_are_looked_after_in_any_language() throws Exception {
+        Path localedef = Path.of("/usr/bin/localedef");
+        assumeTrue(Files.isExecutable(localedef) && Files.exists(Path.of("/usr/share/i18n/locales/de_DE")));
+        Programs programs = new Programs();
+        Path locale = directory.resolve("de_DE.UTF-8");
+        programs.run(List.of(localedef.toString(), "-i", "de_DE", "-f", "UTF-8", locale.toString()), Map.of(), LIMIT);
+
+        ProgramRun run = programs.run(
+                List.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        ProcessLooks.class.getName()),
+                Map.of("LOCPATH", directory.toString(), "LC_ALL", "de_DE.UTF-8"),
+                LIMIT);
+
+        assertThat(run.output()).isEqualTo("[false, []]\n");
+    }
+
+    /** Looks at a process after its end, and at all that there are. */
+    static final class ProcessLooks {
+        private ProcessLooks() {}
+
+        public static void main(String[] arguments) throws Exception {
+            LifeWatch life = new LifeWatch();
+            Process process = new ProcessBuilder("sleep", "1000").start();
+            boolean isAlive = life.isAlive(process.pid());
+            process.destroyForcibly().waitFor();
+            List<Long> leftOver = new LeftOverPrograms(Path.of("/nowhere")).all();
+            System.out.println(List.of(isAlive && life.isAlive(process.pid()), leftOver));
+        }
+    }
+}

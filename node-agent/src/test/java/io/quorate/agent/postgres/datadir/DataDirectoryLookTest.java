@@ -1,0 +1,50 @@
+package io.quorate.agent.postgres.datadir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DataDirectoryLookTest {
+    @TempDir
+    Path directory;
+
+    private Path data = Path.of("/");
+
+    @BeforeEach
+    void make() throws IOException {
+        data = Files.createDirectories(directory.resolve("data"));
+        Files.writeString(data.resolve("PG_VERSION"), "15\n");
+    }
+
+    @Test
+    void a_directory_is_whole_with_its_control_file() throws IOException {
+        assertThat(state()).isEqualTo(DataDirectory.UNFINISHED);
+
+        Files.createDirectory(data.resolve("global"));
+        Files.writeString(data.resolve("global/pg_control"), "control");
+
+        assertThat(state()).isEqualTo(DataDirectory.PRESENT);
+    }
+
+    @Test
+    void what_cannot_be_looked_at_is_not_taken_for_missing() throws IOException {
+        // Stands for a broken disk: the answer is another one than "no such file".
+        Files.writeString(data.resolve("global"), "no directory");
+
+        assertThatThrownBy(this::state).isInstanceOf(IOException.class);
+    }
+
+    private DataDirectory state() throws IOException {
+        ServerFiles files = new ServerFiles(data, directory.resolve("state"));
+        return DataDirectoryLook.state(
+                files, new UnfinishedRejoin(files, DurableFiles.ofAgent(), UnfinishedRejoin.Hook.NONE));
+    }
+}

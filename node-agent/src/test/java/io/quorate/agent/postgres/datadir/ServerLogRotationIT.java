@@ -1,0 +1,41 @@
+package io.quorate.agent.postgres.datadir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Every start of the server rotates its log first, so a rotation that needs space would keep the servers of all nodes down. */
+class ServerLogRotationIT {
+    @Test
+    void a_large_log_on_a_full_volume_is_cut_to_its_end(@TempDir Path volume) throws IOException, InterruptedException {
+        assumeThat(System.getProperty("user.name")).as("mounts a small volume").isEqualTo("root");
+        run("mount", "-t", "tmpfs", "-o", "size=20m", "none", volume.toString());
+        try {
+            ServerFiles files = new ServerFiles(volume, volume);
+            Files.createDirectories(files.log().getParent());
+            Files.writeString(files.log(), "x".repeat((20 << 20) - 4) + "last");
+
+            new ServerLog(files).keepBounded();
+
+            assertThat(files.log()).isEmptyFile();
+            assertThat(Files.readString(Path.of(files.log() + ".1"))).endsWith("last");
+        } finally {
+            run("umount", "-l", volume.toString());
+        }
+    }
+
+    private static void run(String... command) throws IOException, InterruptedException {
+        ProgramRun run = new Programs().run(List.of(command), Map.of(), Duration.ofMinutes(1));
+        assertThat(run.isSuccess()).as(run.summary()).isTrue();
+    }
+}

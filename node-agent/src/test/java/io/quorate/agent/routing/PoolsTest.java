@@ -1,0 +1,225 @@
+package io.quorate.agent.routing;
+
+import static io.quorate.agent.decision.operator.TestCluster.A;
+import static io.quorate.agent.decision.operator.TestCluster.aToB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import io.quorate.agent.api.ApiServer;
+import io.quorate.agent.decision.operator.TestCluster;
+import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.agent.rpc.ListenException;
+import io.quorate.agent.transport.AgentTransport;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.proto.v1.PoolReport;
+import io.quorate.proto.v1.PoolServiceGrpc;
+import io.quorate.proto.v1.PrimaryNews;
+import io.quorate.proto.v1.WritableNode;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The primary's agent with one follower, over a real socket; time passes only when a test says so. */
+class PoolsTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final NodeStatus PRIMARY = StatusBuilder.primary("node-a").build();
+    private static final PoolReport SELF =
+            PoolReport.newBuilder().setName("web\n1").setDrainMs(2000).build();
+
+    private final TestCluster cluster = TestCluster.healthy();
+    private final AtomicLong now = new AtomicLong();
+    private final List<Note> notes = new CopyOnWriteArrayList<>();
+    private final List<String> phases = new CopyOnWriteArrayList<>();
+    private final CompletableFuture<Throwable> ended = new CompletableFuture<>();
+    private volatile ClusterState state = cluster.pending(aToB(1)).state();
+    private volatile PrimaryNews news = PrimaryNews.getDefaultInstance();
+    private final Pools pools = new Pools(() -> state, Map::of, notes::add, now::get);
+    private ApiServer server;
+    private ManagedChannel channel;
+    private StreamObserver<PoolReport> follower;
+
+    @BeforeEach
+    void follow() throws ListenException {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        server = ApiServer.start(
+                new InetSocketAddress(loopback, 0), "api", List.of(new PoolService(pools)), AgentTransport.plaintext());
+        channel = NettyChannelBuilder.forAddress(new InetSocketAddress(loopback, server.port()))
+                .usePlaintext()
+                .build();
+        follower = PoolServiceGrpc.newStub(channel).followPrimary(new StreamObserver<>() {
+            @Override
+            public void onNext(PrimaryNews latest) {
+                news = latest;
+            }
+
+            @Override
+            public void onError(Throwable failure) {
+                ended.complete(failure);
+            }
+
+            @Override
+            public void onCompleted() {
+                ended.complete(new AssertionError("completed"));
+            }
+        });
+        follower.onNext(SELF);
+        awaitNews(PRIMARY, PrimaryNews::hasPrimary);
+    }
+
+    @AfterEach
+    void close() {
+        channel.shutdownNow();
+        server.close();
+    }
+
+    @Test
+    void a_switchover_waits_until_the_pool_is_paused_for_it_and_not_for_an_earlier_one() {
+        CompletableFuture<Boolean> paused = pause(1);
+        follower.onNext(SELF.toBuilder().setAnswersSwitchover(7).build());
+        await().during(Duration.ofMillis(100)).atMost(PATIENCE).until(() -> !paused.isDone());
+
+        follower.onNext(SELF.toBuilder().setAnswersSwitchover(1).build());
+
+        assertThat(paused).succeedsWithin(PATIENCE).isEqualTo(true);
+        assertThat(phases).containsExactly("switchover: pausing the pool of web 1");
+        assertThat(notes).isEmpty();
+    }
+
+    @Test
+    void it_waits_no_longer_than_the_follower_has_asked_for_and_tells_of_that() {
+        CompletableFuture<Boolean> paused = pause(1);
+
+        now.addAndGet(Duration.ofSeconds(2).toNanos());
+
+        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(notes)
+                .extracting(Note::what)
+                .containsExactly("waits no longer for the pool of web 1: its transactions did not end within 2000 ms");
+    }
+
+    @Test
+    void no_follower_makes_it_wait_for_more_than_ten_seconds() {
+        CompletableFuture<Boolean> paused = pause(1);
+        follower.onNext(
+                SELF.toBuilder().setName("slow").setDrainMs(Long.MAX_VALUE).build());
+        await().atMost(PATIENCE).until(() -> pools.names().contains("slow"));
+
+        now.addAndGet(Duration.ofSeconds(10).toNanos());
+
+        assertThat(paused).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void it_does_not_wait_for_a_follower_that_has_gone() {
+        CompletableFuture<Boolean> paused = pause(1);
+
+        channel.shutdownNow();
+
+        assertThat(paused).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void the_end_of_the_agent_is_no_answer_of_its_followers() {
+        await().atMost(PATIENCE).until(() -> pools.names().contains("web 1"));
+        pools.close();
+
+        assertThat(pools.pause(1, phases::add)).isTrue();
+
+        assertThat(Thread.interrupted()).isTrue();
+    }
+
+    @Test
+    void a_switchover_that_is_called_off_waits_no_longer() {
+        CompletableFuture<Boolean> paused = pause(1);
+
+        state = cluster.ended(aToB(1), false, "called off").state();
+
+        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(notes).as("no pool is to blame").isEmpty();
+    }
+
+    @Test
+    void a_server_that_dies_meanwhile_ends_the_wait() {
+        CompletableFuture<Boolean> paused = pause(1);
+
+        pools.see(StatusBuilder.unknown("node-a", NodeState.STOPPED).build());
+
+        assertThat(paused).succeedsWithin(PATIENCE);
+        assertThat(notes).as("no pool is to blame").isEmpty();
+    }
+
+    @Test
+    void a_silent_follower_is_let_go_and_no_switchover_waits_for_it() {
+        await().atMost(PATIENCE).until(() -> {
+            now.addAndGet(Duration.ofSeconds(6).toNanos());
+            pools.see(PRIMARY);
+            return ended.isDone();
+        });
+
+        assertThat(ended.join()).hasMessageContaining("heard nothing of this follower for 5 s");
+        assertThat(pools.pause(1, phases::add)).isFalse();
+    }
+
+    @Test
+    void the_pause_outlasts_a_switchover_that_is_called_off_until_its_operation_has_ended() {
+        CompletableFuture<Boolean> paused = pause(1);
+        state = cluster.ended(aToB(1), false, "called off").state();
+        long before = news.getSequence();
+        now.addAndGet(Duration.ofSeconds(2).toNanos());
+        assertThat(paused).succeedsWithin(PATIENCE);
+
+        awaitNews(StatusBuilder.primary("node-a").operation("stopping").build(), told -> told.getSequence() > before);
+        assertThat(news.getPrimary().getPauseForSwitchover()).isEqualTo(1);
+
+        awaitNews(PRIMARY, told -> told.hasPrimary() && told.getPrimary().getPauseForSwitchover() == 0);
+    }
+
+    @Test
+    void only_a_node_that_lets_clients_write_is_told_and_others_tell_of_it_at_second_hand() {
+        NodeStatus standby = StatusBuilder.standby("node-b", "node-a").build();
+        WritableNode heard = News.of(standby, cluster.statuses(), state, 1).getPrimary();
+
+        assertThat(news.getPrimary().getFirstHand()).isTrue();
+        assertThat(news.getApiAddressesList()).hasSize(3);
+        assertThat(heard)
+                .isEqualTo(news.getPrimary().toBuilder().setFirstHand(false).build());
+        assertThat(News.of(standby, cluster.silent(A).statuses(), state, 0).hasPrimary())
+                .isFalse();
+        for (StatusBuilder closed : List.of(
+                StatusBuilder.primary("node-a").refusesClients(),
+                StatusBuilder.primary("node-a").withoutLease())) {
+            assertThat(News.of(closed.build(), Map.of(), state, 0).hasPrimary()).isFalse();
+        }
+    }
+
+    /** Returns when the follower has been asked, and its report has arrived. */
+    private CompletableFuture<Boolean> pause(long switchover) {
+        await().atMost(PATIENCE).until(() -> pools.names().contains("web 1"));
+        CompletableFuture<Boolean> paused = new CompletableFuture<>();
+        new Thread(() -> paused.complete(pools.pause(switchover, phases::add)), "operation").start();
+        awaitNews(PRIMARY, told -> told.getPrimary().getPauseForSwitchover() == switchover);
+        return paused;
+    }
+
+    private void awaitNews(NodeStatus said, Predicate<PrimaryNews> condition) {
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(5)).until(() -> {
+            pools.see(said);
+            return condition.test(news);
+        });
+    }
+}

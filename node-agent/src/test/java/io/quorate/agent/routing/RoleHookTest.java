@@ -1,0 +1,136 @@
+package io.quorate.agent.routing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.NodeId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** With real programs. */
+class RoleHookTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final NodeStatus PRIMARY = StatusBuilder.primary("n1").build();
+    private static final NodeStatus CLOSED =
+            StatusBuilder.primary("n1").refusesClients().build();
+    private static final NodeStatus STANDBY = StatusBuilder.standby("n1", "n2").build();
+    private static final NodeStatus DOWN =
+            StatusBuilder.unknown("n1", NodeState.STOPPED).build();
+
+    private final List<Note> notes = new CopyOnWriteArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void each_change_is_one_call_and_the_programs_path_is_no_text_for_a_shell()
+            throws IOException, InterruptedException {
+        try (RoleHook hook = start("", PATIENCE)) {
+            hook.see(STANDBY, new Epoch(1));
+            awaitCalls("standby unknown demo n1 1");
+            hook.see(STANDBY, new Epoch(2));
+            hook.see(CLOSED, new Epoch(3));
+            hook.see(PRIMARY, new Epoch(3));
+            awaitCalls("standby unknown demo n1 1", "primary standby demo n1 3");
+
+            hook.awaitLastCall(new Epoch(4), PATIENCE);
+            hook.see(STANDBY, new Epoch(4));
+
+            assertThat(calls()).hasSize(3).last().isEqualTo("none primary demo n1 4");
+            assertThat(notes).isEmpty();
+        }
+    }
+
+    @Test
+    void what_changes_during_a_call_is_told_by_one_call_after_it() throws IOException {
+        try (RoleHook hook = start("until [ -e \"$0.go\" ]; do sleep 0.02; done", PATIENCE)) {
+            hook.see(PRIMARY, new Epoch(1));
+            awaitCalls("primary unknown demo n1 1");
+            hook.see(STANDBY, new Epoch(2));
+            hook.see(PRIMARY, new Epoch(3));
+            Files.createFile(Path.of(program() + ".go"));
+
+            awaitCalls("primary unknown demo n1 1", "primary primary demo n1 3");
+        }
+    }
+
+    @Test
+    void a_call_that_hangs_is_killed_with_what_it_has_started_and_people_are_told() throws IOException {
+        try (RoleHook hook = start("sleep 60 & echo $! >\"$0.pid\"; wait", Duration.ofSeconds(3))) {
+            hook.see(PRIMARY, new Epoch(1));
+
+            await().atMost(PATIENCE).until(() -> !notes.isEmpty());
+            assertThat(notes.get(0).what()).isEqualTo("its hook for the role primary has failed: see its agent's log");
+            long child =
+                    Long.parseLong(Files.readString(Path.of(program() + ".pid")).strip());
+            // One that nobody has reaped yet has no command any more.
+            await().atMost(PATIENCE)
+                    .until(() -> ProcessHandle.of(child)
+                            .flatMap(left -> left.info().command())
+                            .isEmpty());
+        }
+    }
+
+    @Test
+    void a_program_that_is_missing_is_told_of_and_called_when_it_is_there() throws IOException {
+        try (RoleHook hook = RoleHook.start(program(), PATIENCE, "demo", new NodeId("n1"), notes::add)) {
+            hook.see(STANDBY, new Epoch(1));
+            await().atMost(PATIENCE).until(() -> notes.size() == 1);
+            write("");
+            hook.see(PRIMARY, new Epoch(2));
+
+            awaitCalls("primary standby demo n1 2");
+        }
+    }
+
+    @Test
+    void what_is_not_known_changes_no_role() {
+        NodeStatus unconfirmed = StatusBuilder.primary("n1").withoutLease().build();
+
+        assertThat(HookRole.UNKNOWN.after(unconfirmed)).isEqualTo(HookRole.UNKNOWN);
+        assertThat(HookRole.UNKNOWN.after(DOWN))
+                .as("fenced while its agent was away")
+                .isEqualTo(HookRole.NONE);
+        assertThat(HookRole.PRIMARY.after(unconfirmed)).isEqualTo(HookRole.NONE);
+        assertThat(HookRole.PRIMARY.after(CLOSED)).isEqualTo(HookRole.NONE);
+        assertThat(HookRole.PRIMARY.after(DOWN)).isEqualTo(HookRole.NONE);
+        assertThat(HookRole.STANDBY.after(DOWN)).isEqualTo(HookRole.NONE);
+    }
+
+    private RoleHook start(String afterwards, Duration timeout) throws IOException {
+        write(afterwards);
+        return RoleHook.start(program(), timeout, "demo", new NodeId("n1"), notes::add);
+    }
+
+    private void write(String afterwards) throws IOException {
+        Files.writeString(program(), "#!/bin/sh\necho \"$*\" >>\"$0.calls\"\n" + afterwards + "\n");
+        Files.setPosixFilePermissions(program(), PosixFilePermissions.fromString("rwx------"));
+    }
+
+    private Path program() {
+        return directory.resolve("my hook; $(false)");
+    }
+
+    private List<String> calls() throws IOException {
+        Path file = Path.of(program() + ".calls");
+        return Files.exists(file) ? Files.readAllLines(file) : List.of();
+    }
+
+    private void awaitCalls(String... expected) {
+        await().atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(10))
+                .untilAsserted(() -> assertThat(calls()).containsExactly(expected));
+    }
+}

@@ -1,0 +1,79 @@
+package io.quorate.agent.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two processes want to be the only one. */
+public class AgentLockTest {
+    @TempDir
+    Path folder;
+
+    /** The other process: takes the lock, says so, and holds it until it is killed. */
+    public static void main(String[] state) throws IOException {
+        Optional<AgentLock> lock = AgentLock.tryTake(Path.of(state[0]));
+        System.out.println(lock.isPresent());
+        int unused = System.in.read();
+    }
+
+    /** An agent, for all that the lock knows. */
+    public static Process start(Path state) throws IOException {
+        return new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        AgentLockTest.class.getName(),
+                        state.toString())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+
+    @Test
+    void one_process_has_it_until_it_ends_however_that_happens() throws Exception {
+        Path state = folder.resolve("new/state");
+        Process other = start(state);
+        try {
+            assertThat(other.inputReader().readLine()).isEqualTo("true");
+            assertThat(AgentLock.take(state, Duration.ofMillis(100))).isEmpty();
+        } finally {
+            other.destroyForcibly();
+        }
+
+        Optional<AgentLock> taken = AgentLock.take(state, Duration.ofSeconds(30));
+
+        assertThat(taken).isPresent();
+        taken.get().close();
+    }
+
+    @Test
+    void who_only_keeps_agents_out_needs_no_right_to_write() throws Exception {
+        Files.copy(Path.of("/bin/sleep"), folder.resolve("agent.lock"));
+        // Nobody can write to a program that runs.
+        Process busy = new ProcessBuilder(folder.resolve("agent.lock").toString(), "600").start();
+        try (AgentLock held = AgentLock.keepOut(folder).orElseThrow()) {
+            assertThat(held).isNotNull();
+        } finally {
+            busy.destroyForcibly().waitFor();
+        }
+
+        try (AgentLock held = AgentLock.keepOut(folder).orElseThrow()) {
+            assertThat(held).isNotNull();
+            Process other = start(folder);
+            assertThat(other.inputReader().readLine()).isEqualTo("false");
+            other.destroyForcibly();
+        }
+        Process agent = start(folder);
+        try {
+            assertThat(agent.inputReader().readLine()).isEqualTo("true");
+            assertThat(AgentLock.keepOut(folder)).isEmpty();
+        } finally {
+            agent.destroyForcibly();
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.quorate.agent.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.newsclub.net.unix.AFUNIXDatagramChannel;
+import org.newsclub.net.unix.AFUNIXSocketAddress;
+
+/** What a service manager hears, on a real socket. */
+class ServiceNoticesTest {
+    @TempDir
+    Path folder;
+
+    @Test
+    void a_service_manager_hears_each_change_once() throws IOException {
+        Path path = folder.resolve("notify");
+        try (AFUNIXDatagramChannel manager = listen(AFUNIXSocketAddress.of(path));
+                ServiceNotices notices = noticesTo(path.toString())) {
+            notices.starting(Duration.ofMinutes(1));
+            notices.status("standby, streams from n2");
+            notices.ready();
+            notices.status("standby, streams from n2");
+            notices.status("primary, epoch 7");
+            notices.stopping(Duration.ofSeconds(5));
+
+            assertThat(heard(manager))
+                    .containsExactly(
+                            "EXTEND_TIMEOUT_USEC=60000000\nSTATUS=starting",
+                            "STATUS=standby, streams from n2",
+                            "READY=1",
+                            "STATUS=primary, epoch 7",
+                            "STOPPING=1\nEXTEND_TIMEOUT_USEC=5000000");
+        }
+    }
+
+    @Test
+    void an_abstract_name_is_understood() throws IOException {
+        String name = "quorate-test-" + ProcessHandle.current().pid();
+        try (AFUNIXDatagramChannel manager = listen(AFUNIXSocketAddress.inAbstractNamespace(name));
+                ServiceNotices notices = noticesTo("@" + name)) {
+            notices.ready();
+            assertThat(heard(manager)).containsExactly("READY=1");
+        }
+    }
+
+    @Test
+    void what_finds_the_socket_full_is_told_with_the_next_notice() throws IOException {
+        Path path = folder.resolve("notify");
+        try (AFUNIXDatagramChannel manager = listen(AFUNIXSocketAddress.of(path));
+                ServiceNotices notices = noticesTo(path.toString())) {
+            for (int i = 0; i < 1000; i++) {
+                notices.status("epoch " + i);
+            }
+            notices.ready();
+            assertThat(heard(manager)).hasSizeLessThan(1000).doesNotContain("READY=1");
+
+            notices.status("epoch 1000");
+
+            assertThat(heard(manager)).containsExactly("STATUS=epoch 1000\nREADY=1");
+        }
+    }
+
+    @Test
+    void a_service_manager_that_was_away_hears_that_the_service_has_started() throws IOException {
+        Path path = folder.resolve("notify");
+        try (ServiceNotices notices = noticesTo(path.toString())) {
+            notices.ready();
+            try (AFUNIXDatagramChannel manager = listen(AFUNIXSocketAddress.of(path))) {
+                await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+                    notices.status("standby");
+                    assertThat(heard(manager)).containsExactly("READY=1\nSTATUS=standby");
+                });
+            }
+        }
+    }
+
+    @Test
+    void nobody_who_listens_does_no_harm() throws IOException {
+        for (String socket :
+                List.of("", "vsock:2:1234", folder.resolve("nowhere").toString(), "@nobody")) {
+            try (ServiceNotices notices = noticesTo(socket)) {
+                notices.ready();
+                notices.status("primary, epoch 7");
+            }
+        }
+        assertThat(folder).isEmptyDirectory();
+    }
+
+    private static ServiceNotices noticesTo(String socket) {
+        return ServiceNotices.of(Map.of("NOTIFY_SOCKET", socket));
+    }
+
+    private static AFUNIXDatagramChannel listen(SocketAddress address) throws IOException {
+        AFUNIXDatagramChannel channel = AFUNIXDatagramChannel.open();
+        channel.configureBlocking(false);
+        channel.bind(address);
+        return channel;
+    }
+
+    /** A datagram is there when it has been sent. */
+    private static List<String> heard(AFUNIXDatagramChannel manager) throws IOException {
+        List<String> heard = new ArrayList<>();
+        ByteBuffer buffer = ByteBuffer.allocate(1000);
+        // Whoever sends has no name of its own, so that no address tells whether something was received.
+        for (manager.receive(buffer); buffer.position() > 0; manager.receive(buffer)) {
+            heard.add(StandardCharsets.UTF_8.decode(buffer.flip()).toString());
+            buffer.clear();
+        }
+        return heard;
+    }
+}

@@ -1,0 +1,66 @@
+package io.quorate.agent.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Plain files stand for the sockets. */
+class SocketLinkTest {
+    private static final String NAME = ".s.PGSQL.5432";
+
+    @TempDir
+    Path own;
+
+    private Path usual = Path.of("");
+    private Path socket = Path.of("");
+
+    @BeforeEach
+    void start_the_server() throws IOException {
+        usual = Files.createDirectory(own.resolve("usual"));
+        socket = Files.writeString(own.resolve(NAME), "the cluster's");
+    }
+
+    private void look(Path directory) {
+        try (SocketLink link = new SocketLink(socket, directory)) {
+            link.look();
+        }
+    }
+
+    @Test
+    void another_servers_socket_stays_and_its_name_is_taken_when_it_has_gone() throws IOException {
+        Path others = Files.writeString(usual.resolve(NAME), "another's");
+        look(usual);
+        assertThat(others).hasContent("another's");
+
+        Files.delete(others);
+        look(usual);
+        assertThat(usual.resolve(NAME)).isSymbolicLink().hasContent("the cluster's");
+    }
+
+    @Test
+    void nothing_is_made_before_the_clusters_server_runs() throws IOException {
+        Files.delete(socket);
+        look(usual);
+        assertThat(usual).isEmptyDirectory();
+    }
+
+    @Test
+    void a_link_that_leads_nowhere_is_replaced() throws IOException {
+        Files.createSymbolicLink(usual.resolve(NAME), own.resolve("former"));
+        look(usual);
+        assertThat(usual.resolve(NAME)).hasContent("the cluster's");
+    }
+
+    @Test
+    void a_directory_that_is_missing_or_not_named_does_no_harm() {
+        look(usual.resolve("missing"));
+        assertThat(usual).isEmptyDirectory();
+        assertThat(SocketLink.start(socket, Map.of())).isEmpty();
+    }
+}

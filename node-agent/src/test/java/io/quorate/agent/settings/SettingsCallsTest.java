@@ -1,0 +1,116 @@
+package io.quorate.agent.settings;
+
+import static io.quorate.agent.decision.operator.TestCluster.C;
+import static io.quorate.agent.decision.operator.TestCluster.healthy;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.agent.api.ApiFixture;
+import io.quorate.agent.api.StreamTiming;
+import io.quorate.agent.decision.operator.TestCluster;
+import io.quorate.agent.events.Note;
+import io.quorate.consensus.command.ClusterCommand.ChangeSettings;
+import io.quorate.consensus.log.ProposalOutcome;
+import io.quorate.proto.v1.ChangeSettingsReply;
+import io.quorate.proto.v1.ChangeSettingsRequest;
+import io.quorate.proto.v1.GetSettingsRequest;
+import io.quorate.proto.v1.Parameter;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class SettingsCallsTest {
+    private static final ChangeSettingsRequest WORK_MEM = request("work_mem", "64MB");
+
+    private final ApiFixture agent = new ApiFixture(C, StreamTiming.DEFAULT);
+
+    @BeforeEach
+    void coordinateAHealthyCluster() {
+        agent.see(healthy());
+        agent.log.leading(C).answering(command -> new ProposalOutcome.Applied(9));
+        agent.objections.put(C, List.of());
+    }
+
+    @AfterEach
+    void close() {
+        agent.close();
+    }
+
+    private static ChangeSettingsRequest request(String name, String value) {
+        return ChangeSettingsRequest.newBuilder()
+                .addParameters(Parameter.newBuilder().setName(name).setValue(value))
+                .setRequestedBy("anna")
+                .build();
+    }
+
+    private String refusal(Status.Code code, ChangeSettingsRequest request) {
+        StatusRuntimeException refused = catchThrowableOfType(
+                StatusRuntimeException.class, () -> agent.call().changeSettings(request));
+        assertThat(refused.getStatus().getCode()).isEqualTo(code);
+        return String.valueOf(refused.getStatus().getDescription());
+    }
+
+    @Test
+    void a_change_that_a_server_takes_is_recorded_as_the_next_version() {
+        ChangeSettingsReply reply = agent.call().changeSettings(WORK_MEM);
+
+        assertThat(reply.getVersion().getNumber()).isEqualTo(1);
+        assertThat(reply.getNotesList())
+                .containsExactlyInAnyOrder(
+                        "node-a could not try them, and will when it runs",
+                        "node-b could not try them, and will when it runs");
+        assertThat(agent.log.proposed())
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        ChangeSettings.class,
+                        change -> assertThat(change.version().settings().parameters())
+                                .containsEntry("work_mem", "64MB"));
+        assertThat(agent.notes)
+                .containsExactly(Note.asked(TestCluster.EPOCH, "changes PostgreSQL's settings to version 1", "anna"));
+    }
+
+    @Test
+    void a_dry_run_changes_nothing() {
+        assertThat(agent.call()
+                        .changeSettings(WORK_MEM.toBuilder().setDryRun(true).build())
+                        .getVersion()
+                        .getNumber())
+                .isEqualTo(1);
+
+        assertThat(agent.log.proposed()).isEmpty();
+    }
+
+    @Test
+    void what_is_wrong_is_refused_with_the_reason_and_who_says_so() {
+        agent.objections.put(C, List.of("invalid value for parameter \"work_mem\""));
+
+        assertThat(refusal(Status.Code.INVALID_ARGUMENT, WORK_MEM))
+                .isEqualTo("invalid value for parameter \"work_mem\" (says node-c)");
+        assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("port", "1")))
+                .contains("port cannot be set: each agent's own file says");
+        assertThat(refusal(Status.Code.INVALID_ARGUMENT, request("work mem", "1")))
+                .contains("'work mem' is no parameter's name");
+        agent.objections.clear();
+        assertThat(refusal(Status.Code.FAILED_PRECONDITION, WORK_MEM)).contains("no node's PostgreSQL could try them");
+        assertThat(agent.log.proposed()).isEmpty();
+    }
+
+    @Test
+    void who_does_not_know_the_last_version_is_refused() {
+        assertThat(refusal(
+                        Status.Code.FAILED_PRECONDITION,
+                        WORK_MEM.toBuilder().setAfter(3).build()))
+                .contains("the settings are at version 0, not at 3");
+    }
+
+    @Test
+    void everybody_tells_them_with_how_sure_that_is() {
+        assertThat(agent.call()
+                        .getSettings(GetSettingsRequest.getDefaultInstance())
+                        .getCluster())
+                .isEqualTo("orders");
+    }
+}
