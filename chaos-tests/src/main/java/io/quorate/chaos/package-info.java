@@ -1,6 +1,8 @@
 /**
- * Hosts in containers, faults, workloads and the checkers of their histories. Never names the agent's classes. A run is read in this order:
- * {@code history} (what was seen), {@code outcome} (what an answer proves), {@code check} (what it adds up to), {@code report} (for people).
+ * The chaos test framework: hosts in containers, faults, workloads, and the checkers of their histories. It never
+ * depends on the agent's classes. Read the packages in this order: {@code history} (what clients observed),
+ * {@code outcome} (what a response proves), {@code check} (whether the guarantees held), and {@code report} (the
+ * output).
  */
 @NullMarked
 package io.quorate.chaos;

@@ -21,14 +21,15 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /**
- * Who asks a cluster whose agents speak TLS, and which agents are that cluster's. Comes from a file that {@code quorate-agent access} has made.
+ * The credentials with which a client connects to a cluster that uses TLS, and the certificates by which it recognizes
+ * that cluster's agents. They are read from a client certificate file that {@code quorate-agent access} creates.
  *
- * @param origin of it, for messages
- * @param endpoints agents that the file names; empty when it names none
+ * @param origin where the credentials were read from, for messages
+ * @param endpoints the agents listed in the file; empty if it lists none
  */
 public record Access(String origin, String cluster, List<Endpoint> endpoints, SSLContext context) {
-    /** What such a file is, for people. */
-    private static final String ALLOWED = "a file that 'quorate-agent access NAME' has made";
+    /** Describes the expected file in error messages. */
+    private static final String ALLOWED = "a client certificate file created by 'quorate-agent access NAME'";
 
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN (PRIVATE KEY|CERTIFICATE)-----([A-Za-z0-9+/=\\s]*)-----END \\1-----");
@@ -37,16 +38,21 @@ public record Access(String origin, String cluster, List<Endpoint> endpoints, SS
 
     private static final int LARGEST = 1 << 20;
 
-    /** @throws IOException if it cannot be read, or is something else; the message is for people */
+    /**
+     * Reads a client certificate file.
+     *
+     * @throws IOException if the file cannot be read or is not a client certificate file; the message is suitable for
+     *     users
+     */
     public static Access read(Path file) throws IOException {
         if (Files.size(file) > LARGEST) {
-            throw new IOException(file + " has more than 1 MiB: expected " + ALLOWED);
+            throw new IOException("file " + file + " is larger than 1 MiB: expected " + ALLOWED);
         }
-        // Whatever somebody wrote into it beside: all that counts is ASCII.
+        // The file may contain additional text in any encoding. Everything that is parsed is ASCII.
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         Matcher cluster = CLUSTER.matcher(text);
         if (!cluster.find()) {
-            throw new IOException(file + " names no cluster: expected " + ALLOWED);
+            throw new IOException("file " + file + " does not name a cluster: expected " + ALLOWED);
         }
         Matcher endpoints = ENDPOINTS.matcher(text);
         try {
@@ -56,11 +62,14 @@ public record Access(String origin, String cluster, List<Endpoint> endpoints, SS
                     endpoints.find() ? Endpoint.parseList(endpoints.group(1)) : List.of(),
                     context(text));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException(file + " is damaged (" + e.getMessage() + "): expected " + ALLOWED, e);
+            throw new IOException("file " + file + " is corrupt (" + e.getMessage() + "): expected " + ALLOWED, e);
         }
     }
 
-    /** Shows the file's first certificate, and trusts the others. */
+    /**
+     * Creates an SSL context that presents the file's first certificate and trusts the others as certificate
+     * authorities.
+     */
     private static SSLContext context(String text) throws GeneralSecurityException {
         List<PrivateKey> keys = new ArrayList<>();
         List<X509Certificate> certificates = new ArrayList<>();
@@ -74,8 +83,7 @@ public record Access(String origin, String cluster, List<Endpoint> endpoints, SS
             }
         }
         if (keys.size() != 1 || certificates.size() < 2) {
-            throw new IllegalArgumentException("it holds " + keys.size() + " keys and " + certificates.size()
-                    + " certificates instead of one and at least two");
+            throw new IllegalArgumentException("it contains " + keys.size() + " keys and " + certificates.size() + " certificates, but should contain one key and at least two certificates");
         }
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(
@@ -85,7 +93,7 @@ public record Access(String origin, String cluster, List<Endpoint> endpoints, SS
         return context;
     }
 
-    /** Every node of the cluster has this name in its certificate, and no person. */
+    /** Returns the host name that is in the certificate of every node of the cluster, and in no user's certificate. */
     String anyNode() {
         return "node." + cluster + ".quorate";
     }

@@ -7,7 +7,10 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Shows the key of an access file to every agent. The JDK's own manager wants a store, and encrypts the key for it. */
+/**
+ * Presents the key of a client certificate file to every agent. The JDK's own key manager is not used because it needs
+ * a key store, for which it would encrypt the key.
+ */
 final class AccessKey extends X509ExtendedKeyManager {
     private static final String ALIAS = "own";
 

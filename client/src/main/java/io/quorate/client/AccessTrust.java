@@ -10,11 +10,14 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts what the authority of an access file has signed, whatever the clock of either side says: certificates of nodes have no end. Whose name is in
- * it is for the transport to compare.
+ * Trusts certificates that were signed by a certificate authority in the client certificate file. Validity dates are
+ * not checked, because node certificates do not expire. The transport verifies the host name.
  */
 final class AccessTrust extends X509ExtendedTrustManager {
-    /** Of a node: a person's certificate is for asking only. */
+    /**
+     * The OID of the extended key usage serverAuth. Only node certificates have it; a user's certificate is valid only
+     * for clients.
+     */
     private static final String SERVER = "1.3.6.1.5.5.7.3.1";
 
     private final List<X509Certificate> authorities;
@@ -27,7 +30,7 @@ final class AccessTrust extends X509ExtendedTrustManager {
         requireSigned(chain);
         List<String> uses = chain[0].getExtendedKeyUsage();
         if (uses == null || !uses.contains(SERVER)) {
-            throw new CertificateException("its certificate is a person's");
+            throw new CertificateException("the server presented a user certificate instead of a node certificate");
         }
     }
 
@@ -37,7 +40,7 @@ final class AccessTrust extends X509ExtendedTrustManager {
                 return;
             }
         }
-        throw new CertificateException("its certificate was signed by another authority");
+        throw new CertificateException("the peer's certificate was signed by a different certificate authority");
     }
 
     private static boolean isSignedBy(X509Certificate certificate, X509Certificate authority) {

@@ -5,11 +5,14 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 
-/** Whether anybody takes connections at an address: also an agent that hangs, and one of a version that nobody knows. */
+/**
+ * Checks whether any process accepts TCP connections at an address. This also detects an agent that hangs, or that runs
+ * an unknown version.
+ */
 final class AddressProbe {
     private AddressProbe() {}
 
-    /** False when it was refused, or when nothing came of it in time, at least 1 ms. */
+    /** Returns true if a connection can be opened within the timeout, which is at least 1 ms. */
     static boolean isAnswered(Endpoint endpoint, Duration timeout) {
         try (Socket socket = new Socket()) {
             socket.connect(

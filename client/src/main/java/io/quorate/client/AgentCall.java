@@ -9,7 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.function.Consumer;
 
-/** One call to one agent, unary or with a stream of answers; its listener is called on a thread of the transport. */
+/** A single call to one agent, with one response or a stream of responses. The callbacks run on a transport thread. */
 final class AgentCall<Q, P> {
     private final Endpoint endpoint;
     private final ClientCall<Q, P> call;
@@ -23,7 +23,10 @@ final class AgentCall<Q, P> {
         this.call = channels.to(endpoint).newCall(method, options);
     }
 
-    /** One that does not end with a connection that cannot be made, but has it tried again until the deadline. */
+    /**
+     * Creates a call that does not fail when the connection cannot be established, but keeps trying to connect until
+     * the deadline.
+     */
     static <Q, P> AgentCall<Q, P> persistent(
             Channels channels, Endpoint endpoint, MethodDescriptor<Q, P> method, Deadline deadline) {
         return new AgentCall<>(
@@ -33,7 +36,7 @@ final class AgentCall<Q, P> {
                 CallOptions.DEFAULT.withDeadline(deadline).withWaitForReady());
     }
 
-    /** The end comes exactly once and last, at the latest when the deadline has passed. */
+    /** Starts the call. {@code onEnd} is called exactly once, after all messages, and no later than the deadline. */
     void start(Q request, Consumer<P> onMessage, Consumer<CallEnd> onEnd) {
         call.start(
                 new ClientCall.Listener<>() {
@@ -58,7 +61,10 @@ final class AgentCall<Q, P> {
         call.cancel("no longer needed", null);
     }
 
-    /** Only a call that left has the attributes of a connection; gRPC answers this once the call is closed. */
+    /**
+     * Returns true if the call was assigned to a connection, and so may have been sent. Only such a call has connection
+     * attributes, which gRPC provides once the call is closed.
+     */
     private boolean wasGivenToConnection() {
         return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) != null;
     }

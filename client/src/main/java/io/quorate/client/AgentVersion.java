@@ -2,14 +2,14 @@ package io.quorate.client;
 
 import io.quorate.proto.v1.VersionReply;
 
-/** What one endpoint answered to the question for its version. */
+/** The result of asking one endpoint for its agent version. */
 public sealed interface AgentVersion {
     Endpoint endpoint();
 
     /** Calls the handler's method for this case. */
     <R> R accept(Handler<R> handler);
 
-    /** The agent told its version. */
+    /** The agent reported its version. */
     record Told(Endpoint endpoint, VersionReply reply) implements AgentVersion {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -17,7 +17,7 @@ public sealed interface AgentVersion {
         }
     }
 
-    /** Nothing was heard; its version is not known. */
+    /** The agent did not respond, so its version is unknown. */
     record Silent(Endpoint endpoint, String reason) implements AgentVersion {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -25,7 +25,7 @@ public sealed interface AgentVersion {
         }
     }
 
-    /** One method per case. */
+    /** Handles a result, with one method for each case. */
     interface Handler<R> {
         R told(Told version);
 

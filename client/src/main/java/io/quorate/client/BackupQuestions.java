@@ -13,7 +13,7 @@ import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** What is asked about the cluster's backups. */
+/** Sends the requests that concern the cluster's backups. */
 public final class BackupQuestions {
     private final Channels channels;
 
@@ -21,7 +21,7 @@ public final class BackupQuestions {
         this.channels = channels;
     }
 
-    /** What each of these nodes sees of the repository, by name. */
+    /** Returns the backups that each of the given nodes sees in the repository, by node name. */
     public SortedMap<String, Outcome<GetBackupsReply>> list(ClusterStatus status, Set<String> nodes, Duration timeout) {
         return MemberQuestion.ask(
                 channels,
@@ -32,9 +32,9 @@ public final class BackupQuestions {
     }
 
     /**
-     * Has a node make a backup, or prove one.
+     * Asks a node to create or verify a backup.
      *
-     * @param phases gets what begins, on the calling thread
+     * @param phases is called at the start of each phase, on the calling thread
      */
     public Outcome<UpgradeProgress> run(
             ClusterStatus status,

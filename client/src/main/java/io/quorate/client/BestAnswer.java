@@ -11,14 +11,19 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * One question to many agents: the answer that a majority confirmed, else the one that tells most.
+ * Sends one query to several agents. Returns the response that a majority has confirmed, or else the most complete
+ * response.
  *
- * @param source of an answer
- * @param size how much an answer tells
+ * @param source returns whether a response was confirmed by a majority
+ * @param size returns how much information a response contains
  */
 record BestAnswer<Q, P>(MethodDescriptor<Q, P> method, Function<P, StatusSource> source, ToIntFunction<P> size) {
 
-    /** @return Done, Invalid when an agent finds the question wrong, or Unreached */
+    /**
+     * Sends the request to all endpoints and selects the best response.
+     *
+     * @return Done, Invalid if an agent rejects the request as invalid, or Unreached
+     */
     Outcome<P> ask(Q request, Channels channels, List<Endpoint> endpoints, Deadline deadline) {
         List<P> heard = new ArrayList<>();
         List<String> silent = new ArrayList<>();
@@ -41,7 +46,7 @@ record BestAnswer<Q, P>(MethodDescriptor<Q, P> method, Function<P, StatusSource>
         return heard.stream()
                 .max(Comparator.comparing(this::isConfirmed).thenComparingInt(size))
                 .<Outcome<P>>map(Outcome.Done::new)
-                .orElseGet(() -> new Outcome.Unreached<>("no agent told it: " + String.join("; ", silent)));
+                .orElseGet(() -> new Outcome.Unreached<>("no agent returned a result: " + String.join("; ", silent)));
     }
 
     private boolean isConfirmed(P answer) {

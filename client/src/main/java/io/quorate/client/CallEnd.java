@@ -8,9 +8,9 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 
 /**
- * How a call to one agent ended.
+ * The final status of a call to one agent.
  *
- * @param sent whether the request may have reached the agent; false is certain, true is not
+ * @param sent true if the request may have reached the agent; false if it certainly did not
  */
 record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent) {
     static final Metadata.Key<String> COORDINATOR =
@@ -19,20 +19,20 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
     private static final Metadata.Key<String> CONTENT =
             Metadata.Key.of("content-type", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** How the JDK calls what comes without TLS. */
+    /** The JDK's error message for a peer that responds without TLS. */
     private static final String NOT_TLS = "Unsupported or unrecognized SSL message";
 
-    /** What is said of an agent that took too long; it may be well. */
-    static final String LATE = "no answer in time";
+    /** The reason that is reported for an agent that did not respond in time. The agent may still be healthy. */
+    static final String LATE = "timed out waiting for a response";
 
-    /** What the end says about the request. */
+    /** Classifies what the final status means for the request. */
     enum Verdict {
         ANSWERED,
         REFUSED,
         INVALID,
-        /** This agent does not coordinate; it submitted nothing. */
+        /** The agent is not the coordinator and did not submit the request. */
         ELSEWHERE,
-        /** The agent was not reached, or it said that it submitted nothing. */
+        /** The agent could not be reached, or reported that it did not submit the request. */
         UNREACHED,
         UNKNOWN
     }
@@ -44,27 +44,35 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
             case FAILED_PRECONDITION -> trailers.containsKey(COORDINATOR) ? Verdict.ELSEWHERE : Verdict.REFUSED;
             case PERMISSION_DENIED, UNAUTHENTICATED, UNIMPLEMENTED, NOT_FOUND, ALREADY_EXISTS, OUT_OF_RANGE ->
                 Verdict.REFUSED;
-            // The agent's own UNAVAILABLE says that it did nothing; that of a broken connection says nothing.
+            // UNAVAILABLE from the agent itself means that it did nothing. UNAVAILABLE from a broken connection leaves
+            // the outcome open.
             case UNAVAILABLE -> sent && !isAgentsOwn() ? Verdict.UNKNOWN : Verdict.UNREACHED;
             case DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL, ABORTED, DATA_LOSS, RESOURCE_EXHAUSTED ->
                 sent ? Verdict.UNKNOWN : Verdict.UNREACHED;
         };
     }
 
-    /** A status that an agent sends as its first word comes with headers; one made by our own transport has none. */
+    /**
+     * Returns true if the status came from the remote side. Such a status has headers, whereas one created by the local
+     * transport has none.
+     */
     private boolean isAgentsWord() {
         return !trailers.keys().isEmpty();
     }
 
-    /** A proxy says UNAVAILABLE, too, also of what it has passed on: in HTTP's words, or with headers that no agent sends. */
+    /**
+     * Returns true if the status came from an agent and not from a proxy. A proxy can also return UNAVAILABLE, even for
+     * a request that it has forwarded, but it does so as an HTTP error or with headers that no agent sends.
+     */
     private boolean isAgentsOwn() {
         String content = trailers.get(CONTENT);
         return trailers.keys().size() == 1 && content != null && content.startsWith("application/grpc");
     }
 
     /**
-     * Our own transport gave up before anything left, and nothing speaks against the agent: gRPC gives a new connection one second to get
-     * its threads, and on a busy machine they come later. A refused connection has a cause.
+     * Returns true if the local transport gave up before sending anything, so that the failure says nothing about the
+     * agent. gRPC allows a new connection one second to start its threads, which can take longer on a busy machine. A
+     * refused connection is different in that its status has a cause.
      */
     boolean isOurFault() {
         return !sent && status.getCode() == Status.Code.UNAVAILABLE && status.getCause() == null && !isAgentsWord();
@@ -77,18 +85,18 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
     }
 
     private Optional<String> unknownOutcomeReason() {
-        // An agent that does not know the outcome says why, under the same code.
+        // An agent that does not know the outcome uses the same status code, and gives the reason in the description.
         return LegacyText.unknownOutcomeReason(String.valueOf(status.getDescription()));
     }
 
-    /** Why, in one line for people, without the endpoint. */
+    /** Returns the reason for the failure as one line for the user, without the endpoint. */
     String reason() {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
             return unknownOutcomeReason().orElse(LATE);
         }
         Throwable cause = status.getCause();
         String said = cause == null || isAgentsWord() ? status.getDescription() : textOf(rootOf(cause));
-        // What is no agent may answer with a whole page.
+        // A server that is not an agent may respond with a whole web page.
         return said == null
                 ? status.getCode().name()
                 : said.lines().findFirst().orElse(status.getCode().name());
@@ -98,8 +106,8 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
         String message = failure.getMessage();
         if (failure instanceof SSLException || failure instanceof GeneralSecurityException) {
             return message != null && message.startsWith(NOT_TLS)
-                    ? "speaks plaintext (--access none asks so)"
-                    : "is no node of the cluster that the access file is for (" + message + ")";
+                    ? "the agent does not use TLS (use --access none to connect in plaintext)"
+                    : "the server is not a node of the cluster that the client certificate file belongs to (" + message + ")";
         }
         return message == null ? failure.getClass().getSimpleName() : message;
     }
@@ -112,7 +120,7 @@ record CallEnd(Endpoint endpoint, Status status, Metadata trailers, boolean sent
         return root;
     }
 
-    /** The coordinator that the agent named; empty when it knows none. */
+    /** Returns the coordinator that the agent named, or empty if the agent knows of none. */
     Optional<CoordinatorHint> hint() {
         return Optional.ofNullable(trailers.get(COORDINATOR)).flatMap(CoordinatorHint::parse);
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** One connection for each endpoint, opened when it is first asked. Used by one thread at a time. */
+/** Keeps one gRPC channel for each endpoint, which is opened on first use. Not thread-safe. */
 final class Channels implements AutoCloseable {
     private static final String[] PROTOCOLS = {"TLSv1.3"};
     private static final String[] CIPHERS = {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"};
@@ -17,7 +17,11 @@ final class Channels implements AutoCloseable {
     private final Optional<Access> access;
     private final UnaryOperator<OkHttpChannelBuilder> variant;
 
-    /** @param access empty for agents that speak plaintext */
+    /**
+     * Creates an empty set of channels.
+     *
+     * @param access the client credentials; empty for agents that use plaintext
+     */
     Channels(Optional<Access> access) {
         this(access, builder -> builder);
     }
@@ -31,20 +35,22 @@ final class Channels implements AutoCloseable {
         return open.computeIfAbsent(endpoint, this::connect);
     }
 
-    /** Tries closed connections anew at once: a node that came back must not wait for a backoff of minutes. */
+    /**
+     * Reconnects closed channels immediately, so that a restarted node is not ignored during a backoff of several
+     * minutes.
+     */
     void retryNow() {
         open.values().forEach(ManagedChannel::resetConnectBackoff);
     }
 
     private ManagedChannel connect(Endpoint endpoint) {
         return variant.apply(builder(endpoint))
-                // A repeated command would be one nobody asked for; and without retries a call tells whether it was
-                // sent.
+                // A retry could run a command twice. Without retries, a call also shows reliably whether it was sent.
                 .disableRetry()
                 .disableServiceConfigLookUp()
-                // Agents are reached directly; looking for a proxy also costs start-up time.
+                // Agents are contacted directly. Proxy detection would also slow down startup.
                 .proxyDetector(address -> null)
-                // Callbacks only put into queues.
+                // The callbacks only add to queues, so they can run on the transport thread.
                 .directExecutor()
                 .build();
     }
@@ -58,7 +64,8 @@ final class Channels implements AutoCloseable {
         return OkHttpChannelBuilder.forAddress(endpoint.host(), endpoint.port())
                 .sslSocketFactory(own.context().getSocketFactory())
                 .tlsConnectionSpec(PROTOCOLS, CIPHERS)
-                // Whatever address a node has: the cluster's name is in its certificate.
+                // Verify the cluster's host name, which is in every node's certificate regardless of the node's
+                // address.
                 .overrideAuthority(own.anyNode());
     }
 

@@ -13,11 +13,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Asks every member's agent about its node, all at once, and finds out how far apart their clocks are. */
+/** Asks the agents of all members in parallel to check their nodes, and estimates the offsets between their clocks. */
 final class CheckQuestion {
     private CheckQuestion() {}
 
-    /** @return what came of it on every member, by name; at the deadline at the latest */
+    /** Returns the result for every member, by name, no later than the deadline. */
     static SortedMap<String, NodeAnswer> ask(Channels channels, ClusterStatus status, Deadline deadline) {
         SortedMap<String, NodeAnswer> answers = new TreeMap<>();
         Map<Endpoint, String> names = new HashMap<>();
@@ -25,7 +25,7 @@ final class CheckQuestion {
             String name = member.getMember().getName();
             Optional<Endpoint> address = Survey.addressOf(member);
             address.ifPresent(endpoint -> names.put(endpoint, name));
-            answers.put(name, silent(address.isPresent() ? CallEnd.LATE : "its address is not known"));
+            answers.put(name, silent(address.isPresent() ? CallEnd.LATE : "the address of the node's agent is unknown"));
         }
         try (Inquiry<CheckNodeRequest, CheckNodeReply> inquiry = new Inquiry<>(
                 channels, ClusterServiceGrpc.getCheckNodeMethod(), CheckNodeRequest.getDefaultInstance(), deadline)) {
@@ -48,7 +48,10 @@ final class CheckQuestion {
         return new NodeAnswer(new Outcome.Unreached<>(reason), 0, 0);
     }
 
-    /** Cristian's algorithm: the clock was read somewhere between, on average in the middle, of what the two ways took. */
+    /**
+     * Estimates the agent's clock with Cristian's algorithm, which assumes that the request and the response took
+     * equally long.
+     */
     private static NodeAnswer answerOf(Inquiry.Reply<CheckNodeReply> reply) {
         long agentsMs = reply.message().map(CheckNodeReply::getTookMs).orElse(0L);
         long onTheWayMs = Math.max(0, TimeUnit.NANOSECONDS.toMillis(reply.endedAt() - reply.askedAt()) - agentsMs);

@@ -55,12 +55,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Asks and commands a cluster through its agents' API. Every call returns within its time-out (plus some milliseconds),
- * whatever the agents do; connections are opened when first needed. For one thread at a time. A thread that is interrupted
- * gets the answer that is there by then, and keeps its flag.
+ * Queries and controls a cluster through the API of its agents. Every call returns within its timeout, plus a few
+ * milliseconds, regardless of how the agents behave. Connections are opened on first use. Not thread-safe. An
+ * interrupted call returns the result that is available at that point, and leaves the interrupt flag set.
  */
 public final class ClusterClient implements AutoCloseable {
-    // Healthy agents answer within this of each other, and dead ones refuse: none of them delays a confirmed answer.
+    // Healthy agents respond within this time of each other, and dead ones refuse the connection, so neither delays a
+    // confirmed response.
     private static final Duration GRACE = Duration.ofMillis(200);
 
     private final List<Endpoint> endpoints;
@@ -68,33 +69,45 @@ public final class ClusterClient implements AutoCloseable {
     private final Optional<Access> access;
     private final Channels channels;
 
-    /** @param endpoints agents to ask, at least one; those of one node are enough, those of all survive its loss */
+    /**
+     * Creates a client that connects in plaintext.
+     *
+     * @param endpoints the agents to contact, at least one; a single agent is enough, but listing all of them tolerates
+     *     node failures
+     */
     public ClusterClient(List<Endpoint> endpoints) {
         this(endpoints, Patience.SILENT, Optional.empty());
     }
 
-    /** @param access to agents that speak TLS */
+    /**
+     * Creates a client that connects with TLS.
+     *
+     * @param access the client credentials
+     */
     public ClusterClient(List<Endpoint> endpoints, Access access) {
         this(endpoints, Patience.SILENT, Optional.of(access));
     }
 
     /**
-     * @param patience of commands that only the coordinator takes
-     * @param access empty for agents that speak plaintext
+     * Creates a client with an explicit policy for finding the coordinator.
+     *
+     * @param patience how long commands that only the coordinator accepts wait for a coordinator
+     * @param access the client credentials; empty for agents that use plaintext
      */
     public ClusterClient(List<Endpoint> endpoints, Patience patience, Optional<Access> access) {
         this.access = access;
         this.channels = new Channels(access);
         if (endpoints.isEmpty()) {
-            throw new IllegalArgumentException("endpoints: none given, expected at least one");
+            throw new IllegalArgumentException("endpoints is missing: expected at least one endpoint");
         }
         this.endpoints = List.copyOf(endpoints);
         this.patience = patience;
     }
 
     /**
-     * Asks all agents at once. The source of the answer is QUORUM when a majority confirmed it, else PARTIAL: put together
-     * from what the reachable agents know. Endpoints that did not answer are among its problems.
+     * Returns the cluster status, querying all agents in parallel. The status has the source QUORUM if a majority
+     * confirmed it. Otherwise it has the source PARTIAL, and is merged from what the reachable agents know. Endpoints
+     * that did not respond are listed among its problems.
      *
      * @return Done or Unreached
      */
@@ -103,15 +116,17 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * The same for a caller who has more to do in that time.
+     * Returns the cluster status like {@link #status(Duration)}, but can return early, for a caller that needs the
+     * remaining time.
      *
-     * @param enough from then on no silent agent is waited for, unless all are
+     * @param enough the time after which unresponsive agents are no longer waited for, provided that at least one agent
+     *     has responded
      */
     public Outcome<ClusterStatus> status(Duration enough, Duration timeout) {
         channels.retryNow();
         Survey.Result survey = new Survey(channels).run(endpoints, after(enough), after(timeout), GRACE);
         if (survey.answers().isEmpty()) {
-            return new Outcome.Unreached<>("no agent answered: " + survey.silence());
+            return new Outcome.Unreached<>("no agent responded: " + survey.silence());
         }
         ClusterStatus chosen = StatusChoice.choose(
                 survey.answers().stream().map(Survey.Answer::status).toList());
@@ -119,7 +134,8 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * The promotions as a majority confirmed them, else as far as the reachable agents know (source PARTIAL).
+     * Returns the promotion history as confirmed by a majority, or else as known to the reachable agents (source
+     * PARTIAL).
      *
      * @return Done or Unreached
      */
@@ -132,9 +148,10 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * What was decided, and why: the last some hundred decisions, as a majority confirmed them, else as far as the reachable agents know.
+     * Returns the event log, which holds the last few hundred decisions and their reasons, as confirmed by a majority
+     * or else as known to the reachable agents.
      *
-     * @param after number of the last decision that the caller knows; 0 for all that are kept
+     * @param after the number of the last decision that the caller already has; 0 for all retained decisions
      * @return Done or Unreached
      */
     public Outcome<DecisionLog> decisions(long after, Duration timeout) {
@@ -144,9 +161,9 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Whether a node would be the next primary, and why not.
+     * Explains whether a node would become the next primary, and if not, why.
      *
-     * @return Done, Invalid for a name that no node has, or Unreached
+     * @return Done, Invalid for an unknown node name, or Unreached
      */
     public Outcome<NodeExplanation> explain(String node, Duration timeout) {
         BestAnswer<ExplainNodeRequest, NodeExplanation> question = new BestAnswer<>(
@@ -157,7 +174,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * PostgreSQL's settings that are the same on all nodes: the last versions, the one that holds at the end.
+     * Returns the recent versions of the cluster-wide PostgreSQL settings, ending with the current version.
      *
      * @return Done or Unreached
      */
@@ -169,83 +186,101 @@ public final class ClusterClient implements AutoCloseable {
         return best(question, GetSettingsRequest.getDefaultInstance(), timeout);
     }
 
-    /** Has every server try other settings, and the cluster record them. Done with what is recorded, or would be. */
+    /**
+     * Validates new cluster-wide settings on every server and records them. Returns Done with the settings that were
+     * recorded, or that would be recorded in a dry run.
+     */
     public Outcome<ChangeSettingsReply> changeSettings(ChangeSettingsRequest request, Duration timeout) {
         return command(ClusterServiceGrpc.getChangeSettingsMethod(), request, timeout);
     }
 
-    /** The version of every agent, in the order of the endpoints. */
+    /** Returns the version of every agent, in the order of the endpoints. */
     public List<AgentVersion> versions(Duration timeout) {
         return VersionQuestion.ask(channels, endpoints, after(timeout));
     }
 
-    /** What every member's agent tells of its host and its server, by the member's name. */
+    /** Returns each member's report on its host and its PostgreSQL server, by member name. */
     public SortedMap<String, NodeAnswer> check(ClusterStatus status, Duration timeout) {
         return CheckQuestion.ask(channels, status, after(timeout));
     }
 
     /**
-     * Has the coordinator move the primary to another node, or only check it.
+     * Asks the coordinator to perform a switchover, or only to check whether one is possible.
      *
-     * @param phases gets every step as it is reported, on the calling thread
-     * @return Done with the last report, which says whether it succeeded
+     * @param phases is called for each reported step, on the calling thread
+     * @return Done with the last report, which says whether the switchover succeeded
      */
     public Outcome<SwitchoverProgress> switchover(
             SwitchoverRequest request, Consumer<SwitchoverProgress> phases, Duration timeout) {
         return steps(ClusterServiceGrpc.getSwitchoverMethod(), request, phases, timeout);
     }
 
-    /** Has the coordinator make a node the primary without the old one's consent; unreplicated writes may be lost. */
+    /**
+     * Asks the coordinator to promote a node without the cooperation of the old primary. Writes that were not
+     * replicated may be lost.
+     */
     public Outcome<SwitchoverProgress> failover(
             FailoverRequest request, Consumer<SwitchoverProgress> phases, Duration timeout) {
         return steps(ClusterServiceGrpc.getFailoverMethod(), request, phases, timeout);
     }
 
-    /** Turns automatic actions off. Pausing a paused cluster is no error. */
+    /** Disables automatic actions such as failover. Pausing a cluster that is already paused is not an error. */
     public Outcome<PauseState> pause(String requestedBy, Duration timeout) {
         PauseRequest request =
                 PauseRequest.newBuilder().setRequestedBy(requestedBy).build();
         return command(ClusterServiceGrpc.getPauseMethod(), request, timeout).map(PauseReply::getPause);
     }
 
-    /** Turns automatic actions on. They are when the state is RUNNING; until then the holder's renewal is awaited. */
+    /**
+     * Enables automatic actions again. They take effect when the state becomes RUNNING, which waits for the lease
+     * holder's next renewal.
+     */
     public Outcome<PauseState> resume(String requestedBy, Duration timeout) {
         ResumeRequest request =
                 ResumeRequest.newBuilder().setRequestedBy(requestedBy).build();
         return command(ClusterServiceGrpc.getResumeMethod(), request, timeout).map(ResumeReply::getPause);
     }
 
-    /** Ends the cluster, takes that back, or only says whether it could. Done when that is recorded. */
+    /**
+     * Detaches the cluster from Quorate, cancels a detach, or only checks whether detaching is possible. Returns Done
+     * once the request is recorded.
+     */
     public Outcome<ReleaseReply> release(ReleaseRequest request, Duration timeout) {
         return command(ClusterServiceGrpc.getReleaseMethod(), request, timeout);
     }
 
-    /** Lets a node join, or only says whether it may. Done with the member as it is recorded. */
+    /**
+     * Adds a member so that its node can join, or only checks whether that is allowed. Returns Done with the recorded
+     * member.
+     */
     public Outcome<Member> addMember(AddMemberRequest request, Duration timeout) {
         return command(ClusterServiceGrpc.getAddMemberMethod(), request, timeout)
                 .map(AddMemberReply::getMember);
     }
 
-    /** An invitation for the machine of a member that has not joined yet; as secret as a password. */
+    /** Creates a join token for a member that has not joined yet. The token must be kept as secret as a password. */
     public Outcome<InviteMemberReply> inviteMember(InviteMemberRequest request, Duration timeout) {
         return command(ClusterServiceGrpc.getInviteMemberMethod(), request, timeout);
     }
 
-    /** Takes a node out of the cluster, or only says whether that is possible. */
+    /** Removes a node from the cluster, or only checks whether that is possible. */
     public Outcome<RemoveMemberReply> removeMember(RemoveMemberRequest request, Duration timeout) {
         return command(ClusterServiceGrpc.getRemoveMemberMethod(), request, timeout);
     }
 
-    /** Gives a member another part to play, or only says whether that is possible. Done with the member as it is recorded, or would be. */
+    /**
+     * Changes the attributes of a member, or only checks whether that is possible. Returns Done with the member as it
+     * was or would be recorded.
+     */
     public Outcome<Member> changeMember(ChangeMemberRequest request, Duration timeout) {
         return command(ClusterServiceGrpc.getChangeMemberMethod(), request, timeout)
                 .map(ChangeMemberReply::getMember);
     }
 
     /**
-     * Has the agents of some members make their PostgreSQL read its configuration again.
+     * Asks the agents of the given members to reload the PostgreSQL configuration.
      *
-     * @return what came of it on each of them, by name
+     * @return the outcome on each member, by name
      */
     public SortedMap<String, Outcome<ReloadServerReply>> reload(
             ClusterStatus status, Set<String> nodes, String requestedBy, Duration timeout) {
@@ -259,28 +294,35 @@ public final class ClusterClient implements AutoCloseable {
                 after(timeout));
     }
 
-    /** Asks one member's agent about its node. */
+    /** Returns one member's report on its host and its PostgreSQL server. */
     public Outcome<CheckNodeReply> check(ClusterStatus status, String node, Duration timeout) {
         return ofMember(
                 status, node, ClusterServiceGrpc.getCheckNodeMethod(), CheckNodeRequest.getDefaultInstance(), timeout);
     }
 
-    /** Has a member's agent restart its PostgreSQL, or only check whether it can. Done when that is back. */
+    /**
+     * Asks a member's agent to restart PostgreSQL, or only to check whether it can. Returns Done once the server is
+     * running again.
+     */
     public Outcome<RestartServerReply> restart(
             ClusterStatus status, String node, RestartServerRequest request, Duration timeout) {
         return ofMember(status, node, ClusterServiceGrpc.getRestartServerMethod(), request, timeout);
     }
 
-    /** Has a standby's agent clone the primary anew, or only check whether it can. Done when that has begun. */
+    /**
+     * Asks a standby's agent to rebuild the standby from the primary, or only to check whether it can. Returns Done
+     * once the rebuild has started.
+     */
     public Outcome<ReinitServerReply> reinit(
             ClusterStatus status, String node, ReinitServerRequest request, Duration timeout) {
         return ofMember(status, node, ClusterServiceGrpc.getReinitServerMethod(), request, timeout);
     }
 
     /**
-     * Has the primary's agent take its data to another major release of PostgreSQL. Done when clients can write there again.
+     * Asks the primary's agent to upgrade its data to another PostgreSQL major version. Returns Done once the primary
+     * accepts writes again.
      *
-     * @param phases gets what begins, on the calling thread
+     * @param phases is called at the start of each phase, on the calling thread
      */
     public Outcome<UpgradeProgress> upgrade(
             ClusterStatus status, UpgradeServerRequest request, Consumer<UpgradeProgress> phases, Duration timeout) {
@@ -297,7 +339,9 @@ public final class ClusterClient implements AutoCloseable {
         return new BackupQuestions(channels);
     }
 
-    /** What speaks against such an upgrade on each of these nodes, by name: refused with the reasons, or done. */
+    /**
+     * Checks whether each of the given nodes can be upgraded. Returns, by node name, Done or Refused with the reasons.
+     */
     public SortedMap<String, Outcome<UpgradeProgress>> checkUpgrade(
             ClusterStatus status, Set<String> nodes, UpgradeServerRequest request, Duration timeout) {
         SortedMap<String, Outcome<UpgradeProgress>> answers = MemberQuestion.ask(
@@ -307,7 +351,7 @@ public final class ClusterClient implements AutoCloseable {
                 MemberQuestion.addresses(status, nodes),
                 after(timeout));
         nodes.forEach(
-                node -> answers.putIfAbsent(node, new Outcome.Unreached<>("the address of its agent is not known")));
+                node -> answers.putIfAbsent(node, new Outcome.Unreached<>("the address of the node's agent is unknown")));
         return answers;
     }
 
@@ -315,16 +359,16 @@ public final class ClusterClient implements AutoCloseable {
             ClusterStatus status, String node, MethodDescriptor<Q, P> method, Q request, Duration timeout) {
         SortedMap<String, Outcome<P>> answers = MemberQuestion.ask(
                 channels, method, request, MemberQuestion.addresses(status, Set.of(node)), after(timeout));
-        return answers.getOrDefault(node, new Outcome.Unreached<>("the address of its agent is not known"));
+        return answers.getOrDefault(node, new Outcome.Unreached<>("the address of the node's agent is unknown"));
     }
 
     /**
-     * What the survivors of a lost majority would be given, so that they go on without the others; changes nothing. Every survivor has to
-     * answer, and no lost member may.
+     * Plans a quorum recovery, in which the surviving nodes continue without the lost majority. Nothing is changed.
+     * Every survivor must respond, and no lost member may respond.
      *
-     * @param status as {@link #status} told it; refused when a majority has confirmed it
-     * @param lost names of the members that are gone for good
-     * @return never Unknown
+     * @param status the result of {@link #status}; the request is refused if a majority has confirmed it
+     * @param lost the names of the members that are permanently lost
+     * @return the outcome, which is never Unknown
      */
     public Outcome<RecoveryPlan> planRecovery(
             ClusterStatus status, SortedSet<String> lost, String requestedBy, Duration timeout) {
@@ -332,9 +376,10 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Gives every survivor the same order. An agent that takes it leaves, and its next start carries the order out.
+     * Sends the same recovery order to every survivor. An agent that accepts the order exits, and applies it at its
+     * next start.
      *
-     * @return what came of it on each survivor, by name
+     * @return the outcome on each survivor, by name
      */
     public SortedMap<String, Outcome<TakeRecoveryOrderReply>> takeRecoveryOrder(
             RecoveryPlan plan, String requestedBy, Duration timeout) {
@@ -346,7 +391,7 @@ public final class ClusterClient implements AutoCloseable {
                 channels, ClusterServiceGrpc.getTakeRecoveryOrderMethod(), request, plan.survivors(), after(timeout));
     }
 
-    /** A client that asks the survivors of a plan only; the caller closes it. */
+    /** Returns a client that contacts only the survivors of the plan. The caller must close it. */
     public ClusterClient ofSurvivors(RecoveryPlan plan) {
         return new ClusterClient(List.copyOf(plan.survivors().values()), Patience.SILENT, access);
     }
@@ -358,14 +403,13 @@ public final class ClusterClient implements AutoCloseable {
 
     private <Q, P> Outcome<P> best(BestAnswer<Q, P> question, Q request, Duration timeout) {
         Deadline deadline = after(timeout);
-        // The coordinator may be none of our endpoints; the survey finds it. Without a majority it waits for all, and
-        // those that answered
-        // are to be asked then.
+        // The coordinator may not be among the configured endpoints, so a status survey finds it first. Without a
+        // majority, the survey waits for all agents, and only those that responded are queried.
         channels.retryNow();
         Survey.Result survey =
                 new Survey(channels).run(endpoints, after(timeout.dividedBy(2)), deadline, Duration.ZERO);
         if (survey.answers().isEmpty()) {
-            return new Outcome.Unreached<>("no agent answered: " + survey.silence());
+            return new Outcome.Unreached<>("no agent responded: " + survey.silence());
         }
         List<Endpoint> answering =
                 survey.answers().stream().map(Survey.Answer::endpoint).toList();
@@ -386,7 +430,7 @@ public final class ClusterClient implements AutoCloseable {
         if (outcome instanceof Outcome.Done<SwitchoverProgress> done
                 && !done.value().getFinished()) {
             return new Outcome.Unknown<>(
-                    "the agent ended the call after '" + done.value().getPhase() + "', without a result");
+                    "the agent closed the call without a result after the phase '" + done.value().getPhase() + "'");
         }
         return outcome;
     }

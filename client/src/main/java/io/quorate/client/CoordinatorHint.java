@@ -2,9 +2,12 @@ package io.quorate.client;
 
 import java.util.Optional;
 
-/** Who coordinates, as an agent that does not told it: {@code name host:port}. */
+/** The coordinator as reported by an agent that is not the coordinator, in the form {@code name host:port}. */
 record CoordinatorHint(String name, Endpoint endpoint) {
-    /** Empty when the agent knows none, or says it in a form that this client does not know. */
+    /**
+     * Parses a hint. Returns empty if the agent knows of no coordinator, or uses a format that this client does not
+     * understand.
+     */
     static Optional<CoordinatorHint> parse(String text) {
         int space = text.strip().indexOf(' ');
         if (space < 0) {
@@ -15,7 +18,7 @@ record CoordinatorHint(String name, Endpoint endpoint) {
             return Optional.of(new CoordinatorHint(
                     name, Endpoint.parse(text.strip().substring(space).strip())));
         } catch (IllegalArgumentException notAnEndpoint) {
-            // Without an address the search goes on as if no coordinator were known.
+            // Without an address, the search continues as if no coordinator were known.
             return Optional.empty();
         }
     }

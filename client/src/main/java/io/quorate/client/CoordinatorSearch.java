@@ -14,13 +14,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Brings one command to the coordinator. Every round asks all agents for the status at once, so that a node that hangs costs
- * nothing, and then sends the command to one agent after the other, the likeliest first. It is sent again only
- * when it is certain that nothing was submitted.
+ * Delivers one command to the coordinator. Each round queries the status of all agents in parallel, so that a hung node
+ * causes no delay, and then sends the command to one agent after another, starting with the most likely coordinator.
+ * The command is sent again only if it is certain that it was not submitted.
  */
 final class CoordinatorSearch {
     private static final long BACKOFF_MS = 400;
-    // Where nobody answered in that time, the next one lasts until somebody does.
+    // The time limit of the first status survey. If no agent responds within it, the next survey waits until one does.
     private static final Duration SURVEY = Duration.ofSeconds(3);
 
     private final Channels channels;
@@ -33,7 +33,11 @@ final class CoordinatorSearch {
         this(channels, endpoints, patience, SURVEY);
     }
 
-    /** @param survey for how long silent agents are waited for once one has answered */
+    /**
+     * Creates a search with a custom survey time.
+     *
+     * @param survey how long to wait for unresponsive agents once one agent has responded
+     */
     CoordinatorSearch(Channels channels, List<Endpoint> endpoints, Patience patience, Duration survey) {
         this.channels = channels;
         this.patience = patience;
@@ -41,7 +45,12 @@ final class CoordinatorSearch {
         this.known = new LinkedHashSet<>(endpoints);
     }
 
-    /** @param progress gets each answer as it comes, on the calling thread; the last one is the outcome's value too */
+    /**
+     * Finds the coordinator, sends it the command and returns the outcome.
+     *
+     * @param progress receives each response as it arrives, on the calling thread; the last response is also the value
+     *     of the outcome
+     */
     <Q, P> Outcome<P> run(MethodDescriptor<Q, P> method, Q request, Deadline deadline, Consumer<P> progress) {
         Deadline end = deadline.minimum(after(patience.limit().toMillis()));
         boolean isTold = false;
@@ -53,7 +62,7 @@ final class CoordinatorSearch {
             if (outcome.isPresent()) {
                 return outcome.get();
             }
-            obstacle = whyNot.isEmpty() ? "no agent answered: " + found.silence() : "no agent coordinates: " + whyNot;
+            obstacle = whyNot.isEmpty() ? "no agent responded: " + found.silence() : "no coordinator is available: " + whyNot;
             if (whyNot.isEmpty() && !found.isAnybodyLate()) {
                 break;
             }
@@ -85,7 +94,7 @@ final class CoordinatorSearch {
         List<String> reasons = new ArrayList<>();
         while (!candidates.isEmpty()) {
             Endpoint candidate = candidates.removeFirst();
-            // The bound: every agent once, whatever hints they give.
+            // Try each agent at most once, whatever hints the agents give, so that the loop ends.
             if (!tried.add(candidate)) {
                 continue;
             }
@@ -97,12 +106,15 @@ final class CoordinatorSearch {
             reasons.add(candidate + ": " + result.end().reason());
             result.end().hint().ifPresent(hint -> follow(hint, survey, tried, candidates));
         }
-        // The last round may have had no time to learn more than the one before.
+        // Keep the previous reasons if this round ran out of time before it got any.
         whyNot = reasons.isEmpty() ? whyNot : String.join("; ", reasons);
         return Optional.empty();
     }
 
-    /** Goes to the endpoint at which the named agent just answered, else to the address it is said to have. */
+    /**
+     * Makes the hinted coordinator the next candidate. Prefers the endpoint at which that agent just responded to the
+     * address in the hint.
+     */
     private void follow(CoordinatorHint hint, Survey.Result survey, Set<Endpoint> tried, Deque<Endpoint> candidates) {
         known.add(hint.endpoint());
         candidates.addFirst(survey.answers().stream()
@@ -113,7 +125,10 @@ final class CoordinatorSearch {
                 .orElse(hint.endpoint()));
     }
 
-    /** Empty when nothing was submitted and another agent may be asked. */
+    /**
+     * Converts the result of one attempt. Returns empty if the command was not submitted and may be sent to another
+     * agent.
+     */
     private static <P> Optional<Outcome<P>> outcomeOf(Exchange.Result<P> result) {
         String reason = result.end().reason();
         boolean hadBegun = result.last().isPresent();
@@ -121,7 +136,7 @@ final class CoordinatorSearch {
             case ANSWERED ->
                 Optional.of(result.last()
                         .<Outcome<P>>map(Outcome.Done::new)
-                        .orElseGet(() -> new Outcome.Unknown<>("the agent ended the call without an answer")));
+                        .orElseGet(() -> new Outcome.Unknown<>("the agent closed the call without a response")));
             case REFUSED -> Optional.of(new Outcome.Refused<>(reason));
             case INVALID -> Optional.of(new Outcome.Invalid<>(reason));
             case ELSEWHERE, UNREACHED -> hadBegun ? Optional.of(new Outcome.Unknown<>(reason)) : Optional.empty();
@@ -129,7 +144,10 @@ final class CoordinatorSearch {
         };
     }
 
-    /** Who answered for a majority, then whom an answer names, then everyone else that answered. */
+    /**
+     * Orders the candidates: first agents whose status a majority confirmed, then agents that a response names as
+     * coordinator, then all other agents that responded.
+     */
     private static Set<Endpoint> likeliestFirst(Survey.Result survey) {
         Set<Endpoint> order = new LinkedHashSet<>();
         survey.answers().stream().filter(Survey.Answer::isConfirmed).forEach(answer -> order.add(answer.endpoint()));
@@ -142,7 +160,7 @@ final class CoordinatorSearch {
         return order;
     }
 
-    /** False when the time is over, or the thread was interrupted. */
+    /** Sleeps before the next round. Returns false if the deadline has passed or the thread was interrupted. */
     private static boolean rest(Deadline end) {
         try {
             TimeUnit.MILLISECONDS.sleep(Math.min(BACKOFF_MS, Math.max(0, end.timeRemaining(TimeUnit.MILLISECONDS))));

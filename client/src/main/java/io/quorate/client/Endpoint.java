@@ -9,20 +9,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where an agent's API listens.
+ * The address at which an agent's API listens.
  *
- * @param host name or address, without brackets
- * @param port 1 to 65535
+ * @param host the host name or IP address, without brackets
+ * @param port the TCP port, from 1 to 65535
  */
 public record Endpoint(String host, int port) {
-    /** What {@link #parse} accepts, for people. */
-    public static final String ALLOWED = "host:port with a port from 1 to 65535, an IPv6 address in brackets";
+    /** Describes the format that {@link #parse} accepts, for error messages. */
+    public static final String ALLOWED = "host:port, with a port from 1 to 65535 and any IPv6 address in brackets";
 
     private static final Pattern TEXT = Pattern.compile(
             "(?:\\[(?<v6>[0-9A-Fa-f:.]+(?:%[A-Za-z0-9._-]+)?)]|(?<name>[A-Za-z0-9._-]+)):(?<port>[0-9]{1,5})");
     private static final int MAX_PORT = 65_535;
 
-    /** @throws IllegalArgumentException if the text is not {@link #ALLOWED}; the message names it and what is allowed */
+    /**
+     * Parses one endpoint.
+     *
+     * @throws IllegalArgumentException if the text is not in the format {@link #ALLOWED}; the message contains the text
+     *     and the expected format
+     */
     public static Endpoint parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
@@ -37,9 +42,9 @@ public record Endpoint(String host, int port) {
     }
 
     /**
-     * Endpoints separated by commas, in the order given, each once.
+     * Parses a comma-separated list of endpoints, preserving their order and removing duplicates.
      *
-     * @throws IllegalArgumentException if one of them is not {@link #ALLOWED}, or there is none
+     * @throws IllegalArgumentException if the list is empty, or an element is not in the format {@link #ALLOWED}
      */
     public static List<Endpoint> parseList(String text) {
         Set<Endpoint> endpoints = new LinkedHashSet<>();
@@ -50,11 +55,11 @@ public record Endpoint(String host, int port) {
     }
 
     private static IllegalArgumentException refused(String text) {
-        return new IllegalArgumentException("endpoint '" + text + "': expected " + ALLOWED);
+        return new IllegalArgumentException("invalid value \"" + text + "\" for endpoint: expected " + ALLOWED);
     }
 
-    // Written out, like the next one: what a record has by itself is put together at its first use, which clusterctl
-    // would feel.
+    // equals and hashCode are written by hand, because a record's generated methods are linked at first use, which
+    // noticeably slows the startup of clusterctl.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Endpoint endpoint && port == endpoint.port && host.equals(endpoint.host);

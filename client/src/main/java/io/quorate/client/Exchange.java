@@ -10,9 +10,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** One command to one agent: its answers are handed over on the calling thread, which waits for the end. */
+/**
+ * Sends one command to one agent and waits for the call to finish. The responses are delivered on the calling thread.
+ */
 final class Exchange<P> {
-    // gRPC ends a call at its deadline by itself; this is for the case that its timer is late.
+    // gRPC ends a call at its deadline by itself. This extra time applies only if its timer is late.
     private static final long SLACK_MS = 500;
 
     private final BlockingQueue<Optional<P>> arrived = new LinkedBlockingQueue<>();
@@ -22,7 +24,7 @@ final class Exchange<P> {
         this.end = new CallEnd(endpoint, Status.CANCELLED.withDescription("interrupted"), new Metadata(), true);
     }
 
-    /** The last answer, and how the call ended. */
+    /** The last response and the final status of the call. */
     record Result<P>(Optional<P> last, CallEnd end) {}
 
     static <Q, P> Result<P> run(

@@ -12,7 +12,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The same question to many agents at once. Used by one thread; replies wait in a queue, one for each agent asked. */
+/**
+ * Sends the same request to several agents in parallel. The replies are queued, one for each agent. Not thread-safe.
+ */
 final class Inquiry<Q, P> implements AutoCloseable {
     private final Channels channels;
     private final MethodDescriptor<Q, P> method;
@@ -29,10 +31,13 @@ final class Inquiry<Q, P> implements AutoCloseable {
         this.deadline = deadline;
     }
 
-    /** What one agent answered, and when, in nanoseconds of this program; without a message the end says why. */
+    /**
+     * The reply of one agent. The times are values of {@link System#nanoTime}. If there is no message, {@code end}
+     * gives the reason.
+     */
     record Reply<P>(Endpoint endpoint, Optional<P> message, CallEnd end, long askedAt, long endedAt) {}
 
-    /** Asks an agent that was not asked before. */
+    /** Sends the request to the agent, unless it has already been sent there. */
     void ask(Endpoint endpoint) {
         if (asked.contains(endpoint)) {
             return;
@@ -43,7 +48,7 @@ final class Inquiry<Q, P> implements AutoCloseable {
 
     private void start(Endpoint endpoint, AgentCall<Q, P> call) {
         outstanding.put(endpoint, call);
-        // gRPC calls a listener from one thread after another, never from two at once.
+        // gRPC may call a listener from different threads, but never concurrently.
         List<P> answers = new ArrayList<>();
         long askedAt = System.nanoTime();
         call.start(request, answers::add, end -> replies.add(replyOf(endpoint, answers, end, askedAt)));
@@ -56,12 +61,15 @@ final class Inquiry<Q, P> implements AutoCloseable {
         return new Reply<>(endpoint, message, end, askedAt, System.nanoTime());
     }
 
-    /** Agents that have not answered yet. */
+    /** Returns the agents that have not replied yet. */
     List<Endpoint> outstanding() {
         return List.copyOf(outstanding.keySet());
     }
 
-    /** The next reply; empty when the limit has passed, or the thread was interrupted (its flag stays set). */
+    /**
+     * Waits for the next reply. Returns empty if the limit has passed or the thread was interrupted; the interrupt flag
+     * stays set.
+     */
     Optional<Reply<P>> next(Deadline limit) {
         try {
             Reply<P> reply = poll(limit);

@@ -11,11 +11,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** The same request to each of some members at once; what one does says nothing about the others. */
+/** Sends the same request to several members in parallel. The outcome on each member is independent of the others. */
 final class MemberQuestion {
     private MemberQuestion() {}
 
-    /** @return what came of it on each member, by name; all of them, at the deadline at the latest */
+    /** Returns the outcome on every given member, by name, no later than the deadline. */
     static <Q, P> SortedMap<String, Outcome<P>> ask(
             Channels channels,
             MethodDescriptor<Q, P> method,
@@ -40,7 +40,7 @@ final class MemberQuestion {
         return outcomes;
     }
 
-    /** One member only, which tells how far it is; its last message is the outcome's value. */
+    /** Sends the request to a single member that streams its progress. The last message is the value of the outcome. */
     static <Q, P> Outcome<P> follow(
             Channels channels,
             MethodDescriptor<Q, P> method,
@@ -49,14 +49,14 @@ final class MemberQuestion {
             Consumer<P> progress,
             Deadline deadline) {
         if (member.isEmpty()) {
-            return new Outcome.Unreached<>("the address of its agent is not known");
+            return new Outcome.Unreached<>("the address of the node's agent is unknown");
         }
         Endpoint agent = member.iterator().next();
         Exchange.Result<P> result = Exchange.run(channels, agent, method, request, deadline, progress);
         return outcomeOf(result.last(), result.end());
     }
 
-    /** Where the agents of these members listen, by name; without those whose address cannot be asked. */
+    /** Returns the API endpoints of the given members by name, omitting members without a valid address. */
     static SortedMap<String, Endpoint> addresses(ClusterStatus status, Set<String> names) {
         SortedMap<String, Endpoint> addresses = new TreeMap<>();
         status.getMembersList().stream()
@@ -75,7 +75,7 @@ final class MemberQuestion {
         return switch (end.verdict()) {
             case ANSWERED ->
                 message.<Outcome<P>>map(Outcome.Done::new)
-                        .orElseGet(() -> new Outcome.Unknown<>("the agent ended the call without an answer"));
+                        .orElseGet(() -> new Outcome.Unknown<>("the agent closed the call without a response"));
             case REFUSED, ELSEWHERE -> new Outcome.Refused<>(reason);
             case INVALID -> new Outcome.Invalid<>(reason);
             case UNREACHED -> new Outcome.Unreached<>(reason);

@@ -4,20 +4,23 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What came of something that was asked of the cluster. "Not known" is a case of its own: it is never a "no".
+ * The outcome of a request to the cluster. An unknown outcome is a separate case and must never be treated as a
+ * rejection.
  *
- * @param <T> the answer
+ * @param <T> the type of the response
  */
 public sealed interface Outcome<T> {
     /** Calls the handler's method for this case. */
     <R> R accept(Handler<T, R> handler);
 
-    /** The same outcome with another form of the answer. */
+    /** Applies the function to the response, if there is one. Any other outcome is returned unchanged. */
     default <U> Outcome<U> map(Function<T, U> form) {
         return then(value -> new Done<>(form.apply(value)));
     }
 
-    /** What comes of the next step with the answer; this outcome, when there is none. */
+    /**
+     * Returns the outcome of the next step, which receives the response. If there is no response, returns this outcome.
+     */
     default <U> Outcome<U> then(Function<T, Outcome<U>> next) {
         return accept(new Handler<>() {
             @Override
@@ -47,7 +50,7 @@ public sealed interface Outcome<T> {
         });
     }
 
-    /** Why there is no answer; empty when there is one. */
+    /** Returns the reason why there is no response, or empty if there is one. */
     default Optional<String> obstacle() {
         return accept(new Handler<>() {
             @Override
@@ -77,7 +80,7 @@ public sealed interface Outcome<T> {
         });
     }
 
-    /** The cluster answered. */
+    /** The cluster responded. */
     record Done<T>(T value) implements Outcome<T> {
         @Override
         public <R> R accept(Handler<T, R> handler) {
@@ -85,7 +88,7 @@ public sealed interface Outcome<T> {
         }
     }
 
-    /** The cluster said no; what was asked for did not happen. */
+    /** The cluster refused the request, which had no effect. */
     record Refused<T>(String reason) implements Outcome<T> {
         @Override
         public <R> R accept(Handler<T, R> handler) {
@@ -93,7 +96,7 @@ public sealed interface Outcome<T> {
         }
     }
 
-    /** The request names something that the cluster does not have or allow; nothing happened. */
+    /** The request names something that the cluster does not have or does not allow, and had no effect. */
     record Invalid<T>(String reason) implements Outcome<T> {
         @Override
         public <R> R accept(Handler<T, R> handler) {
@@ -101,7 +104,7 @@ public sealed interface Outcome<T> {
         }
     }
 
-    /** No agent, or none that coordinates, could be asked; nothing happened. */
+    /** No agent, or no coordinator, could be reached. The request had no effect. */
     record Unreached<T>(String reason) implements Outcome<T> {
         @Override
         public <R> R accept(Handler<T, R> handler) {
@@ -109,7 +112,7 @@ public sealed interface Outcome<T> {
         }
     }
 
-    /** The request left, and its answer did not come: it may have happened, or may happen yet. */
+    /** The request was sent, but no response arrived. It may have taken effect, or may still take effect. */
     record Unknown<T>(String reason) implements Outcome<T> {
         @Override
         public <R> R accept(Handler<T, R> handler) {
@@ -117,7 +120,10 @@ public sealed interface Outcome<T> {
         }
     }
 
-    /** One method per case, so that a new case breaks compilation wherever outcomes are told apart. */
+    /**
+     * Handles an outcome with one method for each case, so that adding a case causes a compile error wherever outcomes
+     * are distinguished.
+     */
     interface Handler<T, R> {
         R done(T value);
 

@@ -20,12 +20,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a call to every agent, those that were given and those that they name, and hears where clients can write. What breaks is tried again
- * for ever. For one thread, which has to ask for {@link #next} at least every second: agents take a follower that is silent for gone.
+ * Watches which node is the writable primary. It keeps a streaming call open to every configured agent and to every
+ * agent that those name, and reconnects indefinitely. It must be used by one thread, which must call {@link #next} at
+ * least once a second, because agents treat a silent watcher as gone.
  */
 public final class PrimaryWatch implements AutoCloseable {
     private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
-    /** A connection has to be made before, by TLS, and each host may be busy. */
+    /**
+     * The timeout for the first message. It is longer because it includes the connection and the TLS handshake, and
+     * both hosts may be busy.
+     */
     private static final Duration FOR_FIRST_NEWS = Duration.ofSeconds(20);
 
     private static final Duration AGAIN = Duration.ofMillis(500);
@@ -35,16 +39,21 @@ public final class PrimaryWatch implements AutoCloseable {
     private final Optional<Access> access;
     private final Consumer<String> say;
     private final Map<Endpoint, Link> links = new LinkedHashMap<>();
-    /** At most two for each call: the next message is asked for when one has been taken. */
+    /**
+     * Holds at most two events for each call, because the next message is requested only after the previous one has
+     * been processed.
+     */
     private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
 
     private final List<PrimaryNews> heard = new ArrayList<>();
     private PoolReport report = PoolReport.getDefaultInstance();
 
     /**
-     * @param given at least one
-     * @param access empty for agents that speak plaintext
-     * @param say told of agents that are lost, and back
+     * Creates a watch.
+     *
+     * @param given the agents to connect to, at least one
+     * @param access the client credentials; empty for agents that use plaintext
+     * @param say receives a message when the connection to an agent is lost or restored
      */
     public PrimaryWatch(List<Endpoint> given, Optional<Access> access, Consumer<String> say) {
         this.given = given;
@@ -53,7 +62,7 @@ public final class PrimaryWatch implements AutoCloseable {
         given.forEach(endpoint -> links.put(endpoint, new Link(endpoint)));
     }
 
-    /** What agents are told from now on; at once, if it is new. */
+    /** Sets the pool report that is sent to the agents. A changed report is sent immediately. */
     public void report(PoolReport latest) {
         if (!latest.equals(report)) {
             report = latest;
@@ -61,7 +70,10 @@ public final class PrimaryWatch implements AutoCloseable {
         }
     }
 
-    /** All that has come, as soon as there is something; nothing after this time. */
+    /**
+     * Waits for updates from the agents and returns all that have arrived. Returns an empty list if none arrives within
+     * the given time.
+     */
     public List<PrimaryNews> next(Duration patience) throws InterruptedException {
         Runnable event = events.poll(patience.toNanos(), TimeUnit.NANOSECONDS);
         for (; event != null; event = events.poll()) {
@@ -73,7 +85,7 @@ public final class PrimaryWatch implements AutoCloseable {
         return news;
     }
 
-    /** Why every agent has said no, in the words of one; empty while one may still say yes. */
+    /** Returns one agent's reason if every agent has refused the call, or empty while an agent may still accept it. */
     public Optional<String> refusal() {
         return links.values().stream().allMatch(link -> link.isRefused)
                 ? links.values().stream().findFirst().map(link -> link.endpoint + ": " + link.trouble)
@@ -83,7 +95,7 @@ public final class PrimaryWatch implements AutoCloseable {
     private void learn(List<String> addresses) {
         List<Endpoint> named = addresses.stream().map(Endpoint::parse).toList();
         named.forEach(endpoint -> links.computeIfAbsent(endpoint, Link::new));
-        // An agent that has just joined knows no members yet.
+        // An agent that has just joined knows no members yet, so an empty list removes nothing.
         links.values()
                 .removeIf(link -> !named.isEmpty()
                         && link.call == null
@@ -96,12 +108,15 @@ public final class PrimaryWatch implements AutoCloseable {
         links.values().forEach(link -> link.channels.close());
     }
 
-    /** To one agent. Each call has a connection of its own: that of a silent one may lead nowhere for a quarter of an hour. */
+    /**
+     * The call to one agent. Each call uses a new connection, because the connection of an unresponsive call can stay
+     * dead for 15 minutes.
+     */
     private final class Link {
         private final Endpoint endpoint;
         private final Channels channels = new Channels(access);
         private @Nullable ClientCall<PoolReport, PrimaryNews> call;
-        /** Of the next attempt, or of the end of the present one. */
+        /** The time of the next attempt, or the time at which the current call times out. */
         private long due = System.nanoTime();
 
         private String trouble = "";
@@ -144,7 +159,7 @@ public final class PrimaryWatch implements AutoCloseable {
             sendReport();
         }
 
-        /** From a thread of the transport. What comes of a call that was given up is dropped. */
+        /** Queues an event from a transport thread. Events of an abandoned call are dropped. */
         private void post(ClientCall<PoolReport, PrimaryNews> of, Runnable event) {
             events.add(() -> {
                 if (of.equals(call)) {
@@ -155,7 +170,7 @@ public final class PrimaryWatch implements AutoCloseable {
 
         private void hear(ClientCall<PoolReport, PrimaryNews> of, PrimaryNews news) {
             if (!trouble.isEmpty()) {
-                say.accept("agent " + endpoint + " answers");
+                say.accept("agent " + endpoint + " is responding again");
             }
             trouble = "";
             isRefused = false;
@@ -169,7 +184,7 @@ public final class PrimaryWatch implements AutoCloseable {
         private void ended(CallEnd end) {
             boolean isOld = end.status().getCode() == Status.Code.UNIMPLEMENTED;
             end(
-                    isOld ? "is of a release that knows no followers: upgrade it" : end.reason(),
+                    isOld ? "the agent's version does not support following the primary: upgrade the agent" : end.reason(),
                     end.verdict() == CallEnd.Verdict.REFUSED);
         }
 

@@ -8,7 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 
-/** Pure: which of the survivors' plans all of them can be given. */
+/**
+ * Selects, from the survivors' recovery plans, the one that all survivors can accept. This class has no side effects.
+ */
 final class RecoveryChoice {
     private static final Comparator<Map.Entry<String, PlanRecoveryReply>> BY_LOG =
             Comparator.<Map.Entry<String, PlanRecoveryReply>>comparingLong(
@@ -18,10 +20,11 @@ final class RecoveryChoice {
     private RecoveryChoice() {}
 
     /**
-     * That of the survivor whose log goes furthest; but who has taken an order takes no other.
+     * Selects the plan of the survivor with the most recent Raft log. If a survivor has already accepted a recovery
+     * order, its plan is selected instead, because it accepts no other.
      *
-     * @param plans of every survivor, by name
-     * @return Done, or Refused when there is none for all
+     * @param plans the plan of every survivor, by name
+     * @return Done, or Refused if no plan suits all survivors
      */
     static Outcome<PlanRecoveryReply> of(SortedMap<String, PlanRecoveryReply> plans) {
         List<Map.Entry<String, PlanRecoveryReply>> taken = plans.entrySet().stream()
@@ -38,8 +41,7 @@ final class RecoveryChoice {
         }
         if (BY_LOG.compare(chosen, furthest) < 0) {
             return new Outcome.Refused<>(
-                    chosen.getKey() + " has taken an order that was made from less than the log of " + furthest.getKey()
-                            + " tells, and takes no other: one of them has to be named in --lost, too");
+                    chosen.getKey() + " has already accepted a recovery order that is based on an older Raft log than that of " + furthest.getKey() + ", and cannot accept another: add one of the two nodes to --lost");
         }
         return new Outcome.Done<>(chosen.getValue());
     }
@@ -50,21 +52,16 @@ final class RecoveryChoice {
             Map.Entry<String, PlanRecoveryReply> other) {
         PlanRecoveryReply plan = other.getValue();
         if (!survivors.equals(Set.copyOf(plan.getSurvivorsList()))) {
-            return Optional.of(other.getKey() + (plan.getAlreadyTaken() ? " has taken an order" : " would go on")
-                    + " with " + String.join(", ", plan.getSurvivorsList()) + ", and not with "
-                    + String.join(", ", survivors) + ": all others have to be named in --lost");
+            return Optional.of(other.getKey() + (plan.getAlreadyTaken() ? " has already accepted a recovery order" : " would continue") + " with the survivors " + String.join(", ", plan.getSurvivorsList()) + " instead of " + String.join(", ", survivors) + ": list all other nodes in --lost");
         }
         if (plan.getRecovery() != chosen.getValue().getRecovery()) {
-            return Optional.of(other.getKey() + " is at recovery " + plan.getRecovery() + ", " + chosen.getKey()
-                    + " at recovery " + chosen.getValue().getRecovery()
-                    + ": they are not survivors of the same group");
+            return Optional.of(other.getKey() + " is at recovery " + plan.getRecovery() + ", but " + chosen.getKey() + " is at recovery " + chosen.getValue().getRecovery() + ": they are not survivors of the same Raft group");
         }
         boolean isAnother = plan.getAlreadyTaken()
                 && !plan.getOrder().equals(chosen.getValue().getOrder());
         return isAnother
                 ? Optional.of(
-                        chosen.getKey() + " and " + other.getKey()
-                                + " have taken different orders, and take no others: one of them has to be named in --lost, too")
+                        chosen.getKey() + " and " + other.getKey() + " have already accepted different recovery orders, and cannot accept another: add one of the two nodes to --lost")
                 : Optional.empty();
     }
 }

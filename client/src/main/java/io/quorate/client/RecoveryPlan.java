@@ -5,11 +5,12 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 
 /**
- * What the survivors of a lost majority can be told, each the same; nothing has changed yet.
+ * A recovery order that all survivors of a lost majority can accept. Nothing has been changed yet.
  *
- * @param lost names
- * @param survivors where each one's agent listens, by name
- * @param best the answer of the survivor whose log goes furthest, or of one that has taken its order before
+ * @param lost the names of the lost members
+ * @param survivors the API endpoint of each survivor, by name
+ * @param best the reply of the survivor with the most recent Raft log, or of a survivor that has already accepted the
+ *     order
  */
 public record RecoveryPlan(
         String cluster, SortedSet<String> lost, SortedMap<String, Endpoint> survivors, PlanRecoveryReply best) {}

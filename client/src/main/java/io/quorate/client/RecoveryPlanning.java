@@ -16,7 +16,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Finds out whether and how a cluster can go on without some members: nothing is changed, and any doubt is a refusal. */
+/**
+ * Determines whether and how a cluster can continue without some of its members. Nothing is changed, and the request is
+ * refused if anything is uncertain.
+ */
 final class RecoveryPlanning {
     private static final Duration PROBE = Duration.ofSeconds(1);
 
@@ -32,15 +35,14 @@ final class RecoveryPlanning {
 
     Outcome<RecoveryPlan> plan(String requestedBy, Deadline deadline) {
         if (status.getSource() == StatusSource.STATUS_SOURCE_QUORUM) {
-            return new Outcome.Refused<>("a majority of cluster " + status.getCluster() + " answers (" + coordinator()
-                    + "): there is nothing to recover");
+            return new Outcome.Refused<>("a majority of cluster " + status.getCluster() + " is responding (" + coordinator() + "): no quorum recovery is needed");
         }
         return RecoverySides.of(status, lost).then(sides -> {
             Optional<String> present = sides.lost().stream()
                     .flatMap(member -> sign(member).stream())
                     .findFirst();
             return present.isPresent()
-                    ? new Outcome.Refused<>(present.get() + ": it is not lost; stop its agent and its PostgreSQL first")
+                    ? new Outcome.Refused<>(present.get() + ", so it is not lost: stop its agent and its PostgreSQL server first")
                     : sides.addresses().then(survivors -> ask(survivors, requestedBy, deadline));
         });
     }
@@ -49,15 +51,15 @@ final class RecoveryPlanning {
         return "coordinator " + (status.getCoordinator().isEmpty() ? "unknown" : status.getCoordinator());
     }
 
-    /** That a member is alive which counts as lost. */
+    /** Returns evidence that a member that was declared lost is still alive, or empty if there is none. */
     private static Optional<String> sign(MemberStatus member) {
         String name = RecoverySides.nameOf(member);
         if (member.getReachable()) {
-            return Optional.of(name + " has been heard of by another agent " + member.getAgeMs() + " ms ago");
+            return Optional.of(name + " was in contact with another agent " + member.getAgeMs() + " ms ago");
         }
         return Survey.addressOf(member)
                 .filter(address -> AddressProbe.isAnswered(address, PROBE))
-                .map(address -> name + " answers at " + address);
+                .map(address -> name + " accepts connections at " + address);
     }
 
     private Outcome<RecoveryPlan> ask(SortedMap<String, Endpoint> survivors, String requestedBy, Deadline deadline) {
@@ -65,7 +67,7 @@ final class RecoveryPlanning {
                 .addAllLost(lost)
                 .setRequestedBy(requestedBy)
                 .build();
-        // The probes have cost time, and nobody is at fault for that.
+        // Extend the deadline by the time that the probes may have taken.
         Deadline end = deadline.offset(lost.size() * PROBE.toMillis(), TimeUnit.MILLISECONDS);
         return answers(MemberQuestion.ask(
                         channels, ClusterServiceGrpc.getPlanRecoveryMethod(), request, survivors, end))
@@ -73,7 +75,10 @@ final class RecoveryPlanning {
                 .map(best -> new RecoveryPlan(status.getCluster(), lost, survivors, best));
     }
 
-    /** Every survivor's, or why there is none of one: silence first, it may be the cause of what others refuse. */
+    /**
+     * Returns the replies of all survivors, or else one failure. An unreachable survivor is reported first, because it
+     * may be the reason why others refuse.
+     */
     private static Outcome<SortedMap<String, PlanRecoveryReply>> answers(
             SortedMap<String, Outcome<PlanRecoveryReply>> outcomes) {
         List<Outcome<PlanRecoveryReply>> told = new ArrayList<>();
@@ -115,11 +120,10 @@ final class RecoveryPlanning {
 
             @Override
             public Outcome<PlanRecoveryReply> unreached(String reason) {
-                return new Outcome.Unreached<>(name + " does not answer (" + reason
-                        + "), and every survivor has to; nothing was changed. If it is lost, too, name it in --lost");
+                return new Outcome.Unreached<>(name + " did not respond (" + reason + "), but every survivor must respond; nothing was changed. If this node is lost too, add it to --lost");
             }
 
-            /** A question that was not answered has changed nothing. */
+            /** Treats an unknown outcome as unreached, because a planning request changes nothing. */
             @Override
             public Outcome<PlanRecoveryReply> unknown(String reason) {
                 return unreached(reason);

@@ -9,26 +9,25 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Pure: a cluster's members, divided into those that are lost and those that go on. */
+/** The members of a cluster, divided into lost members and survivors. This class has no side effects. */
 record RecoverySides(List<MemberStatus> lost, List<MemberStatus> survivors) {
-    /** Done, or what is wrong with the names. */
+    /**
+     * Divides the members according to the given names of lost members. Returns Done, or an error that explains what is
+     * wrong with the names.
+     */
     static Outcome<RecoverySides> of(ClusterStatus status, SortedSet<String> names) {
         if (status.getMembersCount() == 0) {
-            return new Outcome.Refused<>("no agent that answers knows the members of cluster " + status.getCluster()
-                    + ": a survivor that has taken an order waits for the others. Give them its file recovery-order"
-                    + " with 'quorate-agent recover-quorum --order', each with its agent stopped");
+            return new Outcome.Refused<>("no responding agent knows the members of cluster " + status.getCluster() + ": a survivor has accepted a recovery order and is waiting for the others. Copy its file recovery-order to the other survivors," + " stop their agents, and run 'quorate-agent recover-quorum --order' on each");
         }
         SortedSet<String> members = new TreeSet<>();
         status.getMembersList().forEach(member -> members.add(nameOf(member)));
         Optional<String> unknown =
                 names.stream().filter(name -> !members.contains(name)).findFirst();
         if (unknown.isPresent()) {
-            return new Outcome.Invalid<>("--lost: '" + unknown.get() + "' is no node of cluster " + status.getCluster()
-                    + ", expected some of " + String.join(", ", members));
+            return new Outcome.Invalid<>("invalid value \"" + unknown.get() + "\" for --lost: expected nodes of cluster " + status.getCluster() + " (" + String.join(", ", members) + ")");
         }
         if (names.size() == members.size()) {
-            return new Outcome.Invalid<>("--lost: names every node of cluster " + status.getCluster()
-                    + ", expected some of " + String.join(", ", members) + ": one at least has to survive");
+            return new Outcome.Invalid<>("--lost lists every node of cluster " + status.getCluster() + " (" + String.join(", ", members) + "), but at least one node must survive");
         }
         return new Outcome.Done<>(new RecoverySides(
                 status.getMembersList().stream()
@@ -43,14 +42,16 @@ record RecoverySides(List<MemberStatus> lost, List<MemberStatus> survivors) {
         return member.getMember().getName();
     }
 
-    /** Where the survivors' agents listen, by name; refused when the cluster's record holds no address of one. */
+    /**
+     * Returns the API endpoints of the survivors by name, or Refused if the cluster has no valid address for one of
+     * them.
+     */
     Outcome<SortedMap<String, Endpoint>> addresses() {
         SortedMap<String, Endpoint> addresses = new TreeMap<>();
         for (MemberStatus member : survivors) {
             Optional<Endpoint> address = Survey.addressOf(member);
             if (address.isEmpty()) {
-                return new Outcome.Refused<>("the agent of " + nameOf(member) + " cannot be asked: its address is '"
-                        + member.getMember().getApiAddress() + "', expected " + Endpoint.ALLOWED);
+                return new Outcome.Refused<>("could not contact the agent of " + nameOf(member) + ": invalid value \"" + member.getMember().getApiAddress() + "\" for its address: expected " + Endpoint.ALLOWED);
             }
             addresses.put(nameOf(member), address.get());
         }

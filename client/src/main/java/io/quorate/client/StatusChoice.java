@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Pure: one status out of the answers of many agents. */
+/** Derives one cluster status from the responses of several agents. This class has no side effects. */
 final class StatusChoice {
     private StatusChoice() {}
 
     /**
-     * The newest answer that a majority confirmed. Without one the best informed answer, with what the others heard of
-     * each member more lately, marked as partial.
+     * Returns the newest response that a majority has confirmed. If there is none, returns the best informed response,
+     * marked as partial and updated with any more recent member status from the other responses.
      *
-     * @param answers at least one
+     * @param answers the responses, at least one
      */
     static ClusterStatus choose(List<ClusterStatus> answers) {
         return answers.stream()
@@ -29,7 +29,9 @@ final class StatusChoice {
                 .orElseGet(() -> merge(answers));
     }
 
-    /** Adds a problem for each endpoint that did not answer, unless the cluster itself misses that node. */
+    /**
+     * Adds a problem for each endpoint that did not respond, unless the status already shows that node as unreachable.
+     */
     static ClusterStatus withSilence(ClusterStatus status, List<Survey.Silence> silent) {
         ClusterStatus.Builder told = status.toBuilder();
         for (Survey.Silence silence : silent) {
@@ -45,20 +47,24 @@ final class StatusChoice {
                 told.addProblems(ProblemList.problem(
                         node,
                         ProblemCode.ENDPOINT_UNREACHABLE,
-                        "endpoint " + address + " did not answer: " + silence.reason()));
+                        "endpoint " + address + " did not respond: " + silence.reason()));
             }
         }
         return told.build();
     }
 
-    /** Written out: what {@link Comparator} puts together is in no class record, and every status would wait for it. */
+    /**
+     * Compares two responses by Raft term and then by epoch. This is written by hand because the lambdas that
+     * {@link Comparator} composes are not in the class data archive, and would slow down every status command.
+     */
     private static int compareRecency(ClusterStatus one, ClusterStatus other) {
         int byTerm = Long.compare(one.getRaftTerm(), other.getRaftTerm());
         return byTerm != 0 ? byTerm : Long.compare(one.getEpoch(), other.getEpoch());
     }
 
     private static ClusterStatus merge(List<ClusterStatus> answers) {
-        // The log only grows: who knows of a later epoch knows more than who hears more nodes.
+        // The Raft log only grows, so an agent that knows a later epoch is better informed than one that reaches more
+        // nodes.
         Comparator<ClusterStatus> bestInformed = Comparator.comparingLong(ClusterStatus::getEpoch)
                 .thenComparingLong(ClusterStatus::getRaftTerm)
                 .thenComparingLong(StatusChoice::reachableMembers);
@@ -76,7 +82,10 @@ final class StatusChoice {
         return merged.clearProblems().addAllProblems(problems.values()).build();
     }
 
-    /** The recorded member stays the best informed answer's; only what was heard of it is taken from others. */
+    /**
+     * Returns the most recent status of the member in any response. The member's recorded attributes still come from
+     * the best informed response.
+     */
     private static MemberStatus freshest(MemberStatus member, List<ClusterStatus> answers) {
         String name = member.getMember().getName();
         Comparator<MemberStatus> freshest = Comparator.comparing(MemberStatus::getReachable)

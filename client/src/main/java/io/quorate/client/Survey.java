@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Asks all agents for the cluster's status at once, also those that an answer names, until a majority's answer is there. */
+/**
+ * Queries the cluster status from all agents in parallel, including agents that a response names, until a response
+ * arrives that a majority has confirmed.
+ */
 final class Survey {
     private final Channels channels;
 
@@ -21,14 +24,14 @@ final class Survey {
         this.channels = channels;
     }
 
-    /** What one agent answered. */
+    /** The status that one agent returned. */
     record Answer(Endpoint endpoint, ClusterStatus status) {
         boolean isConfirmed() {
             return status.getSource() == StatusSource.STATUS_SOURCE_QUORUM;
         }
     }
 
-    /** An endpoint of the user's that did not answer, and why. */
+    /** A configured endpoint that did not respond, with the reason. */
     record Silence(Endpoint endpoint, String reason, boolean isLate) {
         @Override
         public String toString() {
@@ -36,33 +39,38 @@ final class Survey {
         }
     }
 
-    /** Answers in the order they came. */
+    /** The responses in order of arrival, and the configured endpoints that did not respond. */
     record Result(List<Answer> answers, List<Silence> silent) {
         boolean isConfirmed() {
             return answers.stream().anyMatch(Answer::isConfirmed);
         }
 
-        /** One that may yet answer: nothing speaks against it but the time. */
+        /** Returns true if an endpoint merely timed out, and so may still respond. */
         boolean isAnybodyLate() {
             return silent.stream().anyMatch(Silence::isLate);
         }
 
-        /** Every endpoint that did not answer with its reason, as one line. */
+        /** Returns the endpoints that did not respond, with their reasons, as one line. */
         String silence() {
             return silent.stream().map(Silence::toString).collect(Collectors.joining("; "));
         }
     }
 
     /**
-     * Returns at the deadline at the latest.
+     * Runs the survey, and returns no later than the deadline.
      *
-     * @param grace how long the others may still take once an answer that a majority confirmed is there
+     * @param grace how long to wait for the other agents once a response has been confirmed by a majority
      */
     Result run(List<Endpoint> endpoints, Deadline deadline, Duration grace) {
         return run(endpoints, deadline, deadline, grace);
     }
 
-    /** @param enough from then on one answer will do: only where nobody has answered is there more time, until the deadline */
+    /**
+     * Runs the survey, and returns early if some agent has responded.
+     *
+     * @param enough the time after which a single response is sufficient; the survey continues until the deadline only
+     *     if no agent has responded
+     */
     Result run(List<Endpoint> endpoints, Deadline enough, Deadline deadline, Duration grace) {
         Result result = new Result(new ArrayList<>(), new ArrayList<>());
         try (Inquiry<GetStatusRequest, ClusterStatus> inquiry = new Inquiry<>(
@@ -90,7 +98,10 @@ final class Survey {
         return result;
     }
 
-    /** Once a confirmed answer is there, only the user's own endpoints may still tell something new: that they are dead. */
+    /**
+     * Returns true if an outstanding reply can still matter. After a confirmed response, only the configured endpoints
+     * matter, because their failures are reported.
+     */
     private static boolean isWorthWaiting(Result result, List<Endpoint> outstanding, List<Endpoint> endpoints) {
         return result.isConfirmed() ? outstanding.stream().anyMatch(endpoints::contains) : !outstanding.isEmpty();
     }
@@ -113,7 +124,10 @@ final class Survey {
                 .forEach(endpoint -> result.silent().add(new Silence(endpoint, CallEnd.LATE, true)));
     }
 
-    /** The members' addresses: the coordinator may be none of the endpoints that the user gave. */
+    /**
+     * Returns the addresses of the members in the reply. They are queried too, because the coordinator may not be among
+     * the configured endpoints.
+     */
     private static List<Endpoint> namedBy(Inquiry.Reply<ClusterStatus> reply) {
         return reply.message().stream()
                 .flatMap(status -> status.getMembersList().stream())
@@ -122,7 +136,7 @@ final class Survey {
                 .toList();
     }
 
-    /** Where the member's agent listens; empty when the cluster's record is not an address that can be asked. */
+    /** Returns the API endpoint of the member's agent, or empty if its recorded address is not valid. */
     static Optional<Endpoint> addressOf(MemberStatus member) {
         try {
             return Optional.of(Endpoint.parse(member.getMember().getApiAddress()));

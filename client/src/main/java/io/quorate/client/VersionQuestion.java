@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Every agent's version, and who did not tell it. */
+/** Queries the version of every agent, and reports which agents did not respond. */
 final class VersionQuestion {
     private VersionQuestion() {}
 

@@ -1,8 +1,9 @@
 /**
- * The library that speaks to agents' admin service. {@link io.quorate.client.ClusterClient} is what others use: it asks
- * every endpoint, finds the coordinator and tells "not done" from "not known". {@code view} and {@code render} are pure;
- * {@code cli} is the command line. Only this package names gRPC; nothing here names the agent or the consensus module.
- * Start reading at {@code ClusterClient}, then {@code CoordinatorSearch}.
+ * The client library for the agents' admin service. The entry point is {@link io.quorate.client.ClusterClient}, which
+ * queries every endpoint, finds the coordinator, and distinguishes a request that had no effect from one with an
+ * unknown outcome. The packages {@code view} and {@code render} have no side effects, and {@code cli} is the command
+ * line. Only this package uses gRPC, and it does not depend on the agent or the consensus module. Start reading at
+ * {@code ClusterClient}, then {@code CoordinatorSearch}.
  */
 @NullMarked
 package io.quorate.client;

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Agents that are well, and slow, or on a machine where everything is. */
+/** Tests the client against agents that are healthy but slow, and on an overloaded machine. */
 class BusyMachineTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final PauseReply PAUSED = PauseReply.newBuilder()
@@ -54,7 +54,7 @@ class BusyMachineTest {
         assertThat(news).containsExactly("no agent answered: " + n1.endpoint() + ": no answer in time");
     }
 
-    /** Whoever asks again and again asks in vain where every answer takes longer than the time between two questions. */
+    /** Retrying with a short timeout never succeeds if every response takes longer than the retry interval. */
     @Test
     void a_command_waits_for_slow_agents_as_long_as_it_has_time() {
         n1.service()
@@ -87,7 +87,7 @@ class BusyMachineTest {
         }
     }
 
-    /** Answers that come after this time, without a majority. */
+    /** Returns an answer that sends a status without quorum after the given delay. */
     private static FakeClusterService.Answer<ClusterStatus> late(Duration time) {
         ClusterStatus status = Statuses.partial().clearMembers().build();
         return observer -> CompletableFuture.delayedExecutor(time.toMillis(), TimeUnit.MILLISECONDS)

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class ClusterClientTest {
     private static final Duration LONG = Duration.ofSeconds(30);
     private static final Duration SHORT = Duration.ofMillis(600);
-    // What a loaded machine may add to a time-out of the client's.
+    // The time that a loaded machine may add to a client timeout.
     private static final Duration SLACK = Duration.ofSeconds(4);
     private static final PauseReply PAUSED = PauseReply.newBuilder()
             .setPause(PauseState.newBuilder().setKind(PauseState.Kind.KIND_PAUSED))
@@ -148,8 +148,7 @@ class ClusterClientTest {
         long start = System.nanoTime();
         Outcome<PauseState> outcome = client(n1.endpoint()).pause("a@b", SHORT);
 
-        // On a busy machine the time may be up while an agent is being asked: then nobody knows what it would have
-        // done.
+        // On a busy machine the timeout may expire during a call to an agent, which makes the outcome unknown.
         assertThat(outcome).isInstanceOfAny(Outcome.Unreached.class, Outcome.Unknown.class);
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(SHORT.plus(SLACK));
     }
@@ -194,7 +193,7 @@ class ClusterClientTest {
         n1.service().status(with(Statuses.healthy().build()));
 
         Outcome<PauseState> outcome = client(n1.endpoint()).pause("a@b", SHORT);
-        // On a busy machine the time may be up before the command leaves.
+        // On a busy machine the timeout may expire before the command is sent.
         for (Duration longer = SHORT; n1.service().commands().isEmpty(); longer = longer.multipliedBy(2)) {
             assertThat(longer).isLessThan(LONG);
             outcome = client(n1.endpoint()).pause("a@b", longer);

@@ -6,7 +6,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 
-/** An address at which nobody listens: its port is taken, so that nobody else can, and connections are refused. */
+/**
+ * An address without a listener. The port is bound so that no other process can use it, and connections are refused.
+ */
 public final class DeadAgent implements AutoCloseable {
     private final Socket socket = new Socket();
 

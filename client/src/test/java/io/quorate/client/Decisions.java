@@ -6,7 +6,7 @@ import io.quorate.proto.v1.NumberedDecision;
 import io.quorate.proto.v1.StatusSource;
 import java.util.List;
 
-/** What a cluster decided when its primary n1 was lost. */
+/** Provides the events that a cluster recorded when its primary n1 failed. */
 public final class Decisions {
     private static final long THEN = 1_700_000_000_000L;
 

@@ -56,7 +56,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/** An agent's API whose every answer is set by the test; what is not set hangs, as a frozen agent does. */
+/**
+ * An agent API whose responses are set by the test. A call without a configured response hangs, as it would on a frozen
+ * agent.
+ */
 public final class FakeClusterService extends ClusterServiceImplBase {
     private final List<Object> commands = new CopyOnWriteArrayList<>();
     private volatile Answer<ClusterStatus> status = observer -> {};
@@ -86,15 +89,15 @@ public final class FakeClusterService extends ClusterServiceImplBase {
     private volatile Answer<SettingsHistory> settings = observer -> {};
     private volatile Answer<ChangeSettingsReply> changed = observer -> {};
 
-    /** What is done with one request. */
+    /** Handles one request. */
     public interface Answer<P> extends Consumer<StreamObserver<P>> {}
 
-    /** Answers with this message and ends the call well. */
+    /** Returns an answer that sends the message and completes the call successfully. */
     public static <P> Answer<P> with(P message) {
         return with(List.of(message));
     }
 
-    /** Answers with these messages and ends the call well. */
+    /** Returns an answer that sends the messages and completes the call successfully. */
     public static <P> Answer<P> with(List<P> messages) {
         return observer -> {
             messages.forEach(observer::onNext);
@@ -102,15 +105,15 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         };
     }
 
-    /** Fails with this status. */
+    /** Returns an answer that fails the call with the given status. */
     public static <P> Answer<P> failing(Status failure) {
         return observer -> observer.onError(failure.asRuntimeException());
     }
 
     /**
-     * Says that another agent coordinates.
+     * Returns an answer that redirects the client to another coordinator.
      *
-     * @param hint {@code name host:port}, or nothing when it knows none
+     * @param hint {@code name host:port}, or an empty string if the coordinator is unknown
      */
     public static <P> Answer<P> elsewhere(String hint) {
         Metadata trailers = new Metadata();
@@ -140,7 +143,7 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         return this;
     }
 
-    /** For switchover and failover. */
+    /** Sets the response to switchover and failover requests. */
     public FakeClusterService steps(Answer<SwitchoverProgress> answer) {
         steps = answer;
         return this;
@@ -161,19 +164,19 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         return this;
     }
 
-    /** For the question what a recovery of the quorum would do. */
+    /** Sets the response to requests for a quorum recovery plan. */
     public FakeClusterService plan(Answer<PlanRecoveryReply> answer) {
         plan = answer;
         return this;
     }
 
-    /** For the order of a recovery. */
+    /** Sets the response to a quorum recovery order. */
     public FakeClusterService order(Answer<TakeRecoveryOrderReply> answer) {
         order = answer;
         return this;
     }
 
-    /** For the question about the agent's own node. */
+    /** Sets the response to node check requests. */
     public FakeClusterService check(Answer<CheckNodeReply> answer) {
         check = answer;
         return this;
@@ -199,13 +202,13 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         return this;
     }
 
-    /** Also for the question whether it can. */
+    /** Sets the response to reinit requests, including dry runs. */
     public FakeClusterService reinit(Answer<ReinitServerReply> answer) {
         reinit = answer;
         return this;
     }
 
-    /** Also for the question whether it can, and for a cancellation. */
+    /** Sets the response to detach requests, including dry runs and cancellations. */
     public FakeClusterService release(Answer<ReleaseReply> answer) {
         release = answer;
         return this;
@@ -216,7 +219,7 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         return this;
     }
 
-    /** Also for the question whether it can, and for backups. */
+    /** Sets the response to upgrade requests, including dry runs, and to backup requests. */
     public FakeClusterService upgrade(Answer<UpgradeProgress> answer) {
         upgrade = answer;
         return this;
@@ -227,7 +230,7 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         return this;
     }
 
-    /** Also for the question whether it can. */
+    /** Sets the response to restart requests, including dry runs. */
     public FakeClusterService restart(Answer<RestartServerReply> answer) {
         restart = answer;
         return this;
@@ -238,13 +241,13 @@ public final class FakeClusterService extends ClusterServiceImplBase {
         return this;
     }
 
-    /** For a change of the settings. */
+    /** Sets the response to requests that change the settings. */
     public FakeClusterService changed(Answer<ChangeSettingsReply> answer) {
         changed = answer;
         return this;
     }
 
-    /** Every request that was more than a question. */
+    /** Returns all received requests except read-only queries. */
     public List<Object> commands() {
         return commands;
     }

@@ -5,7 +5,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 
-/** An agent whose process is stopped: the kernel takes connections, and nobody ever answers. */
+/** Simulates an agent whose process is suspended: the kernel accepts connections, but no response is ever sent. */
 public final class FrozenAgent implements AutoCloseable {
     private final ServerSocket socket;
 

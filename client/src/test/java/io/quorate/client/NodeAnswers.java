@@ -10,13 +10,15 @@ import io.quorate.proto.v1.SlotFigures;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What the agents of {@link Statuses#healthy} tell of their hosts; tests mention only what differs from it. */
+/**
+ * Provides the host information that the agents of {@link Statuses#healthy} report. Tests specify only what differs.
+ */
 public final class NodeAnswers {
     private static final long TOTAL = 100L << 30;
 
     private NodeAnswers() {}
 
-    /** Of all three, by name. */
+    /** Returns the answers of all three nodes, keyed by node name. */
     public static SortedMap<String, NodeAnswer> healthy() {
         SortedMap<String, NodeAnswer> answers = new TreeMap<>();
         for (String node : new String[] {"n1", "n2", "n3"}) {
@@ -29,7 +31,7 @@ public final class NodeAnswers {
         return new NodeAnswer(new Outcome.Done<>(reply.build()), 0, 1);
     }
 
-    /** The primary n1 keeps a slot for each standby. */
+    /** Returns the reply of a healthy node. The primary n1 has a replication slot for each standby. */
     public static CheckNodeReply.Builder reply(String node) {
         ServerFigures.Builder server = ServerFigures.newBuilder()
                 .setArchiver(ArchiverFigures.newBuilder().setEnabled(node.equals("n1")));
@@ -64,7 +66,7 @@ public final class NodeAnswers {
                 .setFreeBytes(TOTAL / 100 * percentFree + 1);
     }
 
-    /** A witness has neither guards nor a server. */
+    /** Returns the reply of a witness, which has neither guards nor a server. */
     public static CheckNodeReply.Builder witness(String node) {
         return reply(node)
                 .setWitness(true)

@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What survivors answer to the question how they would go on. */
+/** Provides the quorum recovery plans that surviving nodes return. */
 public final class RecoveryPlans {
     private RecoveryPlans() {}
 
-    /** Recovery 1, from a log up to term 4. */
+    /** Returns a plan for recovery 1, based on a Raft log that ends in term 4. */
     public static PlanRecoveryReply.Builder reply(long logIndex, String... survivors) {
         return PlanRecoveryReply.newBuilder()
                 .setOrder("order made at " + logIndex)
@@ -22,7 +22,7 @@ public final class RecoveryPlans {
                 .addAllSurvivors(List.of(survivors));
     }
 
-    /** Of cluster demo without n1 and n3. */
+    /** Returns the plan for cluster demo after the loss of n1 and n3. */
     public static RecoveryPlan withoutTwo() {
         return new RecoveryPlan(
                 "demo",

@@ -6,7 +6,7 @@ import io.quorate.proto.v1.SettingsHistory;
 import io.quorate.proto.v1.SettingsVersion;
 import io.quorate.proto.v1.StatusSource;
 
-/** PostgreSQL's settings of a cluster that was changed twice. */
+/** Provides the cluster-wide PostgreSQL parameters of a cluster in which they were changed twice. */
 public final class SettingsVersions {
     private SettingsVersions() {}
 

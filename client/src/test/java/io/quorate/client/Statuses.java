@@ -17,13 +17,15 @@ import io.quorate.proto.v1.SyncMember;
 import io.quorate.proto.v1.SyncReplication;
 import java.util.function.UnaryOperator;
 
-/** A healthy cluster of three; tests mention only what differs from it. */
+/** Provides the status of a healthy three-node cluster. Tests specify only what differs. */
 public final class Statuses {
     private static final long LSN = 0x3000148L;
 
     private Statuses() {}
 
-    /** Primary n1, coordinator n2, standbys n2 and n3; members in this order. */
+    /**
+     * Returns a status with primary n1, coordinator n2, and standbys n2 and n3. The members are listed in that order.
+     */
     public static ClusterStatus.Builder healthy() {
         return ClusterStatus.newBuilder()
                 .setCluster("demo")
@@ -49,7 +51,10 @@ public final class Statuses {
                 .setSystemIdentifier(7_441_234_567_890_123_456L);
     }
 
-    /** What a holder has established with one acknowledgement of these standbys. */
+    /**
+     * Returns the synchronous replication state of an epoch in which writes need one acknowledgement from the given
+     * standbys.
+     */
     public static SyncReplication.Builder sync(long epoch, String holder, String... standbys) {
         SyncReplication.Builder sync = SyncReplication.newBuilder()
                 .setEpoch(epoch)
@@ -62,12 +67,12 @@ public final class Statuses {
         return sync;
     }
 
-    /** The third node lost, as the two others tell. */
+    /** Returns the status that the other two nodes report after the third node is lost. */
     public static ClusterStatus.Builder degraded() {
         return healthy().setMembers(2, unreachable("n3", 12_300));
     }
 
-    /** What n1 alone knows. */
+    /** Returns the status that n1 reports without a quorum. */
     public static ClusterStatus.Builder partial() {
         return healthy()
                 .setSource(StatusSource.STATUS_SOURCE_PARTIAL)
@@ -94,7 +99,7 @@ public final class Statuses {
                         .setUpstream("n1"));
     }
 
-    /** The figures of a node whose guard is as fast as most. */
+    /** Returns the lease statistics of a node whose guard has typical timing. */
     public static LeaseFigures.Builder figures() {
         return LeaseFigures.newBuilder()
                 .setMarginMs(1_000)

@@ -1,4 +1,7 @@
-/** What the cluster agrees on: start reading in {@code model}, then {@code statemachine}. */
+/**
+ * Contains the cluster state that the agents replicate through Raft. Start reading in {@code model}, then
+ * {@code statemachine}.
+ */
 @NullMarked
 package io.quorate.consensus;
 

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The file that agents make and clusterctl reads: two programs that share no code have to agree on it. */
+/**
+ * Tests the client certificate file, which agents write and clusterctl reads. The two programs share no code, so they
+ * must agree on the format.
+ */
 class AccessFileTest {
     private static final Duration ANSWER = Duration.ofSeconds(20);
 
@@ -88,7 +91,7 @@ class AccessFileTest {
                 .hasMessageContaining("cut.pem is damaged (it holds ");
     }
 
-    /** Whoever may look at a cluster could else have operators send their orders to him. */
+    /** Otherwise a user with read-only access could pose as a node and receive the commands of operators. */
     @Test
     void a_person_is_taken_for_no_node() throws Exception {
         Access viewer = Access.read(write("node.demo.quorate.pem", text("node.demo.quorate", "demo", List.of())));
@@ -100,12 +103,12 @@ class AccessFileTest {
             assertThat(status(alice, new Endpoint("127.0.0.1", impostor.getLocalPort())))
                     .contains("is no node of the cluster that the access file is for (its certificate is a person's)");
             assertThat(server.get(ANSWER.toMillis(), TimeUnit.MILLISECONDS))
-                    .as("alice has ended the handshake")
+                    .as("the client aborted the handshake")
                     .isPresent();
         }
     }
 
-    /** Why the handshake failed. */
+    /** Accepts one connection and returns the error of its handshake, if any. */
     private static Optional<IOException> acceptOnce(SSLServerSocket socket) {
         try (SSLSocket accepted = (SSLSocket) socket.accept()) {
             accepted.startHandshake();
@@ -153,7 +156,7 @@ class AccessFileTest {
         return Files.write(directory.resolve(name), text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** The cluster's name, or why there is no answer. */
+    /** Returns the name of the cluster, or the reason why the request failed. */
     private static String status(Access access, Endpoint endpoint) {
         try (ClusterClient client = new ClusterClient(List.of(endpoint), access)) {
             Outcome<ClusterStatus> outcome = client.status(ANSWER);

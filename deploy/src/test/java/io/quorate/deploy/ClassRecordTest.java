@@ -11,7 +11,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code up} records the agent's classes once, with a stand-in for the agent; what comes of it is for the tests on real nodes. */
+/**
+ * Tests that {@code up} creates the agent's class data sharing archive once, using a stub agent. The tests on real
+ * nodes cover the effect of the archive.
+ */
 class ClassRecordTest {
     private final LocalCluster cluster;
 
@@ -19,7 +22,7 @@ class ClassRecordTest {
         cluster = new LocalCluster(folder);
     }
 
-    /** A cluster that stopped, and that has the launchers' part now which tells the version of Java. */
+    /** Prepares a stopped cluster and adds the launcher script that determines the Java version. */
     @BeforeEach
     void stop_a_cluster() throws IOException {
         assertThat(cluster.up(1).output()).doesNotContain("recording");

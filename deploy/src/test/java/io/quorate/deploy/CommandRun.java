@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A program that ran to its end.
+ * The result of a program that has exited.
  *
- * @param output both streams
+ * @param output standard output and standard error, combined
  */
 record CommandRun(int exitCode, String output) {
     private static final long SECONDS = 60;
 
-    /** Runs with this environment and nothing else, except for a path to the system's programs. */
+    /** Runs a command with only the given environment variables and a default PATH. */
     static CommandRun of(Map<String, String> environment, List<String> command) {
         try {
             Path output = Files.createTempFile("command", ".out");
@@ -43,7 +43,7 @@ record CommandRun(int exitCode, String output) {
             if (process.waitFor(SECONDS, TimeUnit.SECONDS)) {
                 return process.exitValue();
             }
-            throw new AssertionError(command + " did not end within " + SECONDS + " s");
+            throw new AssertionError(command + " did not exit within " + SECONDS + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AssertionError("interrupted while waiting for " + command, e);

@@ -10,12 +10,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/** A package that {@code mvn package} has left, taken apart without the programs of Debian (deb(5)). */
+/** A Debian package built by {@code mvn package}, unpacked without Debian tools. See deb(5) for the format. */
 record DebianPackage(Path control, Path data) {
     private static final String MAGIC = "!<arch>\n";
     private static final int HEADER = 60;
 
-    /** @param folder for its parts */
+    /**
+     * Unpacks a package.
+     *
+     * @param folder the directory that receives the archive members
+     */
     static DebianPackage unpack(Path file, Path folder) throws IOException {
         byte[] archive = Files.readAllBytes(file);
         assertThat(new String(archive, 0, MAGIC.length(), StandardCharsets.US_ASCII))
@@ -27,7 +31,7 @@ record DebianPackage(Path control, Path data) {
             int size = Integer.parseInt(header.substring(48, 58).strip());
             int start = at + HEADER;
             Files.write(folder.resolve(name), Arrays.copyOfRange(archive, start, start + size));
-            // Each part begins at an even place.
+            // Each archive member starts at an even offset.
             at = start + size + size % 2;
         }
         return new DebianPackage(unpackTar(folder, "control"), unpackTar(folder, "data"));
@@ -39,7 +43,7 @@ record DebianPackage(Path control, Path data) {
         return target;
     }
 
-    /** Mode, owner and group, and path of all that it installs. */
+    /** Returns the mode, owner, group and path of every file that the package installs. */
     List<String> listing() {
         return tar("--numeric-owner", "-tvzf", data.resolveSibling("data.tar.gz"))
                 .lines()

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The archive that {@code mvn package} leaves, unpacked. */
+/** Tests the unpacked distribution archive that {@code mvn package} builds. */
 class DistributionIT {
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -69,7 +69,10 @@ class DistributionIT {
         }
     }
 
-    /** With no place for a record of clusterctl's classes, which its first use would leave there. */
+    /**
+     * Returns an environment without a cache directory, so that clusterctl does not create a class archive on first
+     * use.
+     */
     private static Map<String, String> environment() {
         return Map.of("JAVA_HOME", System.getProperty("java.home"), "XDG_CACHE_HOME", "/dev/null");
     }
@@ -90,7 +93,7 @@ class DistributionIT {
         assertThat(CommandRun.of(environment(), recorder)).isEqualTo(new CommandRun(0, ""));
         Path record = onlyRecord();
 
-        // The JVM ends with an error if it cannot use the record.
+        // With -Xshare:on, the JVM exits with an error if it cannot use the archive.
         List<String> java = List.of(
                 System.getProperty("java.home") + "/bin/java",
                 "-XX:+UseSerialGC",
@@ -108,7 +111,7 @@ class DistributionIT {
         for (int length : List.of(whole.length, whole.length / 2, 1, 0)) {
             Files.write(record, Arrays.copyOf(whole, length));
             assertThat(CommandRun.of(environment(), launcher))
-                    .as(length + " bytes of the record")
+                    .as(length + " bytes of the class archive")
                     .isEqualTo(version);
         }
     }

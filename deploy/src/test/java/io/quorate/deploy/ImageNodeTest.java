@@ -16,15 +16,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the second process of a container does with the agent and with PostgreSQL, both stand-ins. */
+/** Tests how the supervisor script of the container manages the agent and PostgreSQL, both of which are stubs here. */
 class ImageNodeTest {
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     /**
-     * Notes its starts; ends with the code in the file {@code exit}, if there is one, else when it is told to. Stops its node unless there is a
-     * file {@code refusing}.
+     * A stub agent that records each start. It exits with the code in the file {@code exit} if that exists, and
+     * otherwise on a signal. Its stop command stops the node unless the file {@code refusing} exists.
      */
     private static final String AGENT = """
             #!/bin/bash

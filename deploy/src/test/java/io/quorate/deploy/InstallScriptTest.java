@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The archive's {@code install.sh}, which installs into a folder here. */
+/** Tests the {@code install.sh} of the distribution archive by installing into a temporary directory. */
 class InstallScriptTest {
     private static final Path SOURCES =
             Path.of(System.getProperty("basedir", "")).resolve("src/main");
@@ -27,7 +27,7 @@ class InstallScriptTest {
 
     @BeforeEach
     void make_a_system() throws IOException {
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root installs");
+        assumeTrue("root".equals(System.getProperty("user.name")), "installing requires root");
         assumeTrue(
                 CommandRun.of(Map.of(), List.of("id", "postgres")).exitCode() == 0,
                 "this machine has no user postgres");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The launchers, started in a distribution that has no jars, with a Java that only prints how it was called. */
+/** Tests the launcher scripts in a distribution without jars, using a stub Java that prints its arguments. */
 class LauncherTest {
     private static final Path SOURCES =
             Path.of(System.getProperty("basedir", "")).resolve("src/main");
@@ -115,7 +115,7 @@ class LauncherTest {
         Path record = record("clusterctl");
         environment.put("JAVA_HOME", java("17.0.15"));
         assertThat(start("clusterctl").output()).contains("SharedArchiveFile");
-        // With the time of the build, as tar leaves it.
+        // tar restores the modification time of the build.
         Path jars = record.resolveSibling("client");
         Files.createFile(jars.resolve("client.jar"));
         Files.setLastModifiedTime(jars, FileTime.from(Instant.EPOCH));
@@ -126,7 +126,7 @@ class LauncherTest {
     void a_record_of_a_stranger_is_not_used() throws IOException {
         Path record = record("clusterctl");
         environment.put("JAVA_HOME", java("17.0.15"));
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root can give a file away");
+        assumeTrue("root".equals(System.getProperty("user.name")), "only root can change the owner of a file");
         for (Path place : List.of(record, record.resolveSibling(""), home)) {
             Files.setAttribute(place, "unix:uid", NOBODY);
             assertThat(start("clusterctl").output()).as(place.toString()).doesNotContain("SharedArchiveFile");
@@ -238,7 +238,7 @@ class LauncherTest {
         return CommandRun.of(environment, command);
     }
 
-    /** A home with a java that prints its arguments, one a line. */
+    /** Creates a Java home whose java prints its arguments, one per line. */
     private String java(String version) throws IOException {
         Path javaHome = folder.toRealPath().resolve("java-" + version);
         Path java = Files.createDirectories(javaHome.resolve("bin")).resolve("java");

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The scripts of {@code deploy/local} on a cluster of their own, made from a distribution whose agent and clusterctl are stand-ins.
- * No JVM of Quorate and no PostgreSQL is started.
+ * Runs the scripts of {@code deploy/local} on a temporary cluster whose agent and clusterctl are stubs. No Quorate JVM
+ * and no PostgreSQL server is started.
  */
 final class LocalCluster {
     private static final Path MODULE =
@@ -40,14 +40,14 @@ final class LocalCluster {
         environment.put("PATH", "/usr/local/bin:/usr/bin:/bin:" + programsOfPostgres());
     }
 
-    /** Runs a script of the folder as it is, on this cluster unless an argument names another one. */
+    /** Runs an unmodified script from that directory on this cluster, unless an argument specifies another cluster. */
     CommandRun run(String script, String... arguments) {
         Map<String, String> named = new HashMap<>(environment);
         named.put("QUORATE_LOCAL_DIR", directory.toString());
         return run(named, script, arguments);
     }
 
-    /** Runs a script that nobody tells which cluster is meant. */
+    /** Runs a script without specifying a cluster. */
     CommandRun runUnnamed(String script, String... arguments) {
         return run(environment, script, arguments);
     }
@@ -66,7 +66,7 @@ final class LocalCluster {
         return run("up", arguments.toArray(String[]::new));
     }
 
-    /** From now on {@code up} is given the unpacked distribution, which is returned, in the place of the archive. */
+    /** Makes {@code up} use the unpacked distribution instead of the archive, and returns its path. */
     Path unpacked() {
         Path distribution = folder.resolve("quorate-0");
         environment.put("QUORATE_LOCAL_ARCHIVE", distribution.toString());
@@ -77,7 +77,7 @@ final class LocalCluster {
         return directory.resolve(name);
     }
 
-    /** The number in a file of a node's; empty while there is no such file. */
+    /** Returns the process ID in a file of the node, or an empty string if the file does not exist. */
     String pid(String node, String file) throws IOException {
         Path path = node(node).resolve(file);
         return Files.exists(path) ? Files.readString(path).strip() : "";
@@ -87,14 +87,14 @@ final class LocalCluster {
         return Files.readString(node(node).resolve("log/agent.log"));
     }
 
-    /** False also for a process that has ended and that nobody has asked about yet. */
+    /** Returns true if the process exists and is not a zombie. */
     static boolean isRunning(String pid) throws IOException {
         return !pid.isEmpty()
                 && Files.exists(Path.of("/proc", pid))
                 && !state(pid).equals("Z");
     }
 
-    /** One letter, as in proc(5). */
+    /** Returns the one-letter process state, as described in proc(5). */
     static String state(String pid) throws IOException {
         String stat = Files.readString(Path.of("/proc", pid, "stat"));
         return stat.substring(stat.lastIndexOf(')') + 2).substring(0, 1);
@@ -104,17 +104,20 @@ final class LocalCluster {
         return startPostgresStandIn(Files.createDirectories(node(node).resolve("data")));
     }
 
-    /** A process that looks like the PostgreSQL of a data directory: by its name, its working directory and the file with its pid. */
+    /**
+     * Starts a process that looks like the PostgreSQL server of a data directory: its name, working directory and PID
+     * file match.
+     */
     Process startPostgresStandIn(Path data) throws IOException {
         Path program = folder.resolve("postgres");
         if (!Files.exists(program)) {
             Files.copy(Path.of("/bin/sleep").toRealPath(), program);
         }
-        // PostgreSQL heeds SIGINT, also where a build in the background has all its programs ignore it.
+        // PostgreSQL handles SIGINT even when a background build makes its child processes ignore that signal.
         Process process = new ProcessBuilder("env", "--default-signal=INT", program.toString(), "600")
                 .directory(data.toFile())
                 .start();
-        await("the stand-in runs")
+        await("the stub server is running")
                 .atMost(STARTED)
                 .until(() -> process.info()
                         .command()
@@ -142,7 +145,10 @@ final class LocalCluster {
         return archive;
     }
 
-    /** For machines that have no PostgreSQL: the scripts look for its programs, and these tests do not use them. */
+    /**
+     * Creates stub PostgreSQL programs for machines without PostgreSQL. The scripts search for them, but these tests do
+     * not use them.
+     */
     private Path programsOfPostgres() throws IOException {
         Path programs = Files.createDirectories(folder.resolve("postgresql/bin"));
         for (String program : List.of("initdb", "pg_ctl", "pg_controldata", "psql")) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the scripts of {@code deploy/local} do with the processes and files of a cluster. */
+/** Tests how the scripts of {@code deploy/local} manage the processes and files of a cluster. */
 class LocalClusterTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 

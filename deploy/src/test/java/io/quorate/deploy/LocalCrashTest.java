@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code deploy/local/crash} ends, what it leaves alone, and who starts again. */
+/** Tests which processes {@code deploy/local/crash} kills, which it leaves alone, and which are restarted. */
 class LocalCrashTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
@@ -91,12 +91,15 @@ class LocalCrashTest {
         } finally {
             assertThat(CommandRun.of(Map.of(), List.of("ipcrm", "-m", foreign.id()))
                             .exitCode())
-                    .as("the other one was still there")
+                    .as("the segment of the other creator still existed")
                     .isZero();
         }
     }
 
-    /** As a killed server does. The lock file names this creator; {@code $!} is the true one. */
+    /**
+     * Leaves a shared memory segment behind, as a killed server does. The lock file names the given creator; {@code $!}
+     * is the real one.
+     */
     private SharedSegment leaveSegment(String node, String creator) throws IOException {
         Path data = Files.createDirectories(cluster.node(node).resolve("data"));
         String script = "cd \"$0\"; ipcmk -M 56 >made & wait; id=$(tr -cd 0-9 <made);"

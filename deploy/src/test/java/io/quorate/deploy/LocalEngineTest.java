@@ -13,12 +13,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When {@code verify} starts a container engine, and that it ends no other; engine and systemd are stand-ins. */
+/**
+ * Tests when {@code verify} starts a container engine, and that it stops only an engine that it started. The engine and
+ * systemd are stubs.
+ */
 class LocalEngineTest {
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
 
-    /** The engine answers while the file of its pid is there. */
+    /** Stub commands. The engine responds while its PID file exists. */
     private static final String STAND_INS = """
             docker() { [[ -e running ]]; }
             timeout() { shift; "$@"; }
@@ -30,7 +33,7 @@ class LocalEngineTest {
             systemd=$PWD/systemd
             """;
 
-    /** Ends as it is told, and leaves a file that says so. */
+    /** A stub engine that exits on SIGTERM and creates a file to record that. */
     private static final String ENGINE = """
             #!/bin/bash
             trap 'rm running; touch stopped; exit 0' TERM
@@ -93,7 +96,7 @@ class LocalEngineTest {
         assertThat(folder.resolve("stopped")).exists();
     }
 
-    /** The trap DEBUG runs before each command, so also before the first one after the start. */
+    /** The DEBUG trap runs before each command, including the first command after the program is started. */
     @Test
     void a_signal_that_comes_before_the_pid_is_noted_ends_the_program_too() {
         CommandRun run = bash("""

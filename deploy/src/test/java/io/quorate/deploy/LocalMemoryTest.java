@@ -11,7 +11,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which cluster the scripts of {@code deploy/local} take when nobody names one, and when they give up on processes that do not end. */
+/**
+ * Tests which cluster the scripts of {@code deploy/local} use by default, and when they stop waiting for processes that
+ * do not exit.
+ */
 class LocalMemoryTest {
     private static final String LOCAL =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath() + "/local/";

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the scripts of {@code deploy/local} refuse, before they change anything. */
+/** Tests the input that the scripts of {@code deploy/local} reject before they change anything. */
 class LocalRefusalsTest {
     private final Path folder;
     private final LocalCluster cluster;
@@ -135,7 +135,7 @@ class LocalRefusalsTest {
                             command[0] + ": NODE is 'n3'; allowed: n1 n2 PRIMARY"
                                     + " (n3 is the witness: it has neither PostgreSQL nor guards)\n"));
         }
-        assertThat(cluster.up(3).exitCode()).as("the shape as it is").isZero();
+        assertThat(cluster.up(3).exitCode()).as("the existing topology is accepted").isZero();
         assertThat(cluster.up(3, "--priority=n2=9").output())
                 .startsWith("up: --priority is 'n2=9'; allowed: n2=60, or");
     }

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the scripts in {@code local} do about missing tools, with stand-ins for whatever would change this machine. */
+/**
+ * Tests how the scripts in {@code local} handle missing tools. Every command that would change this machine is stubbed.
+ */
 class LocalScriptsTest {
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -137,7 +139,7 @@ class LocalScriptsTest {
         assertThat(run.output().lines()).hasSize(2).first().isEqualTo(System.getProperty("java.home"));
     }
 
-    /** It fails with this message as long as the file {@code $locked} is there. */
+    /** Returns a stub of apt-get that fails with the given message while the file {@code $locked} exists. */
     private String aptGetThatPrints(String message) {
         return "locked=" + folder.resolve("locked") + "\ntouch $locked\n" + "apt-get() { [[ ! -e $locked ]] || { echo '"
                 + message + "'; return 100; }; }\n";

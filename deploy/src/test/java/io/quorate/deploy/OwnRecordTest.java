@@ -20,14 +20,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where the distribution has no record of clusterctl's classes, its first use leaves one for this user; with a stand-in for Java. */
+/**
+ * Tests that clusterctl creates a per-user class data sharing archive on first use if the distribution has none. Java
+ * is a stub.
+ */
 class OwnRecordTest {
     private static final Path SOURCES =
             Path.of(System.getProperty("basedir", "")).resolve("src/main");
     private static final Duration RECORDED = Duration.ofSeconds(30);
     private static final int NOBODY = 65_534;
 
-    /** Prints how it was called, or writes what it is told to record, unless there is a file "java.fails". */
+    /**
+     * A stub Java that prints its arguments or writes the requested class list or archive. Writing the class list fails
+     * if the file "java.fails" exists.
+     */
     private static final String JAVA = """
             #!/bin/sh
             for argument; do
@@ -69,7 +75,7 @@ class OwnRecordTest {
         cache = root.resolve("me/.cache/quorate");
     }
 
-    /** Returns when nothing of it is at work any more. */
+    /** Runs {@code clusterctl status} and returns its output after all its background processes have exited. */
     private String status() {
         CommandRun run = CommandRun.of(
                 environment, List.of("sh", home.resolve("bin/clusterctl").toString(), "status"));
@@ -80,14 +86,14 @@ class OwnRecordTest {
     }
 
     private void awaitEnd() {
-        await("all that was started from " + home + " has ended")
+        await("all processes started from " + home + " have exited")
                 .atMost(RECORDED)
                 .until(() -> ProcessHandle.allProcesses()
                         .noneMatch(process ->
                                 process.info().commandLine().orElse("").contains(home.toString())));
     }
 
-    /** The only file in the cache. */
+    /** Returns the only file in the cache. */
     private Path record() throws IOException {
         try (Stream<Path> files = Files.list(cache)) {
             List<Path> found = files.toList();
@@ -163,7 +169,7 @@ class OwnRecordTest {
 
     @Test
     void nothing_is_made_or_used_in_the_home_of_somebody_else() throws IOException {
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root can give a directory away");
+        assumeTrue("root".equals(System.getProperty("user.name")), "only root can change the owner of a directory");
         status();
         assertThat(status()).contains("SharedArchiveFile");
         Files.setAttribute(cache, "unix:uid", NOBODY);

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the agent's package does when it is installed, with stand-ins for the programs that would change this machine. */
+/** Tests the installation scripts of the agent package, with stubs for the programs that would modify this machine. */
 class PackageScriptsTest {
     private static final Path SCRIPTS =
             Path.of(System.getProperty("basedir", "")).resolve("src/main/deb/quorate-agent");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Debian packages that {@code mvn package} leaves. */
+/** Tests the Debian packages that {@code mvn package} builds. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PackagesIT {
     private static final Path TARGET =
@@ -73,7 +73,7 @@ class PackagesIT {
                 .anyMatch(line -> line.contains(" ./usr/share/bash-completion/completions/clusterctl -> "));
     }
 
-    /** What somebody adds to the archive, and forgets here, would be missing on Debian only. */
+    /** A file that is added to the tar archive but not to the packages would be missing only on Debian. */
     @Test
     void both_together_hold_all_programs_of_the_archive_once() throws IOException {
         CommandRun archive = CommandRun.of(
@@ -87,7 +87,7 @@ class PackagesIT {
                 .filter(name -> !name.endsWith("/"))
                 .map(name -> name.substring(name.indexOf('/') + 1))
                 .filter(name -> name.matches("(bin|lib|libexec|conf|share/bash-completion|share/monitoring)/.*"))
-                // Debian has systemd for that.
+                // On Debian, systemd restarts the agent instead.
                 .filter(name -> !name.equals("libexec/restarts.sh"))
                 .toList();
         List<String> packed = new ArrayList<>(files(agent));
@@ -155,7 +155,7 @@ class PackagesIT {
         assertThat(removed("active", "74").exitCode()).isEqualTo(1);
         assertThat(removed("active", "74").output()).contains("systemctl stop quorate-agent");
         assertThat(removed("activating", "2").exitCode()).isEqualTo(1);
-        assertThat(removed("failed", "12").exitCode()).as("PostgreSQL goes on").isEqualTo(1);
+        assertThat(removed("failed", "12").exitCode()).as("PostgreSQL keeps running").isEqualTo(1);
         assertThat(removed("failed", "[not set]")).isEqualTo(new CommandRun(0, ""));
         assertThat(removed("inactive", "[not set]")).isEqualTo(new CommandRun(0, ""));
         assertThat(removed("", "")).as("no systemd").isEqualTo(new CommandRun(0, ""));
@@ -176,7 +176,7 @@ class PackagesIT {
 
     private CommandRun removed(Path control, String state, String processes) throws IOException {
         program("systemctl", "[ $1 = show ] && echo '" + processes + "' || { echo '" + state + "'; exit 3; }");
-        // Files of this machine are not to be touched here.
+        // Stub out rm so that the test cannot touch files on this machine.
         program("rm", "");
         return CommandRun.of(
                 Map.of("PATH", folder.resolve("programs") + ":/usr/bin:/bin"),

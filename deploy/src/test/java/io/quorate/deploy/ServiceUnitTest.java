@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The lines of the unit without which systemd's standards end PostgreSQL. No systemd runs here. */
+/**
+ * Checks the unit file settings without which systemd's defaults would terminate PostgreSQL. This test does not run
+ * systemd.
+ */
 class ServiceUnitTest {
     private static final Path FILES = Path.of(System.getProperty("basedir", "")).resolve("src/main/systemd");
 
@@ -19,7 +22,7 @@ class ServiceUnitTest {
     @Test
     void the_lease_directory_is_made_at_boot_and_nothing_removes_it() throws IOException {
         assertThat(unit()).noneMatch(line -> line.startsWith("RuntimeDirectory"));
-        // The last field is the age at which files are cleaned away.
+        // The last field is the age at which files are deleted.
         assertThat(Files.readAllLines(FILES.resolve("quorate-agent.conf")))
                 .contains("d /run/quorate 0750 postgres postgres -");
     }
@@ -29,7 +32,10 @@ class ServiceUnitTest {
         assertThat(unit()).filteredOn(line -> line.startsWith("KillMode")).containsExactly("KillMode=process");
     }
 
-    /** Only root is told during a shutdown that this is a stop. The guards would outlast it otherwise. */
+    /**
+     * During a system shutdown, only root can find out that the job is a stop. Without root privileges, the guards
+     * would keep running.
+     */
     @Test
     void a_shutdown_stops_the_whole_node_while_the_network_is_there() throws IOException {
         assertThat(unit())

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What systemd runs when the agent's unit ends, with stand-ins for systemd and the agent. */
+/** Tests the script that systemd runs when the agent's unit stops, with stubs for systemd and the agent. */
 class StopUnitTest {
     private static final Path SCRIPT =
             Path.of(System.getProperty("basedir", "")).resolve("src/main/libexec/stop-unit");
@@ -42,7 +42,11 @@ class StopUnitTest {
         return run(systemctl, "exec sh \"$0\"");
     }
 
-    /** @param call of the script, which is its $0 */
+    /**
+     * Runs the script with a stub for systemctl.
+     *
+     * @param call the shell command that invokes the script, whose path is in $0
+     */
     private CommandRun run(String systemctl, String call) throws IOException {
         program(folder.resolve("programs/systemctl"), systemctl);
         return CommandRun.of(

@@ -14,19 +14,20 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
 /**
- * Where the time of a run of {@code deploy/local/verify} went: its steps, and the slowest classes of tests. That script starts this file
- * as it is ({@code java TimingReport.java ROOT NOTES}), also after a build that has compiled nothing: it needs the JDK alone.
+ * Reports the duration of each step of a {@code deploy/local/verify} run, and the slowest test classes. The script runs
+ * this source file directly ({@code java TimingReport.java ROOT NOTES}), even after a build that compiled nothing, so
+ * it may depend only on the JDK.
  *
- * <p>ROOT is the checkout. NOTES has a line for each step that has begun, {@code MILLISECONDS NAME}; what Maven wrote before the first of
- * them belongs to another run.
+ * <p>ROOT is the checkout. NOTES has one line, {@code MILLISECONDS NAME}, for each step that was started. Reports that
+ * Maven wrote before the first step belong to another run.
  */
 final class TimingReport {
     private static final int MOST_CLASSES = 30;
 
-    /** What a class of tests took, as Surefire or Failsafe reports it. */
+    /** The duration of a test class, as reported by Surefire or Failsafe. */
     record TestClass(double seconds, String module, String name, String kind, int tests) {}
 
-    /** The times of files lag behind the clock by up to a tick of the kernel. */
+    /** File modification times lag behind the clock by up to one kernel tick. */
     private static final int TICK_MILLIS = 10;
 
     private record Step(long begun, String name) {}
@@ -41,7 +42,11 @@ final class TimingReport {
         System.out.print(of(Path.of(arguments[0]), Path.of(arguments[1]), System.currentTimeMillis()));
     }
 
-    /** @param end of the last step, in milliseconds as the notes have them */
+    /**
+     * Builds the report.
+     *
+     * @param end the end time of the last step, in milliseconds on the same clock as the notes
+     */
     static String of(Path root, Path notes, long end) throws IOException {
         TimingReport report = new TimingReport();
         for (String line : Files.readAllLines(notes)) {
@@ -69,14 +74,14 @@ final class TimingReport {
             xml.nextTag();
             String name = xml.getAttributeValue(null, "name");
             classes.add(new TestClass(
-                    // From a thousand on with a comma in it.
+                    // Values of 1000 and more contain a thousands separator.
                     Double.parseDouble(xml.getAttributeValue(null, "time").replace(",", "")),
                     place.getName(0).toString(),
                     name.substring(name.lastIndexOf('.') + 1),
                     place.getName(2).toString().startsWith("surefire") ? "unit" : "integration",
                     Integer.parseInt(xml.getAttributeValue(null, "tests"))));
         } catch (IOException | XMLStreamException | RuntimeException e) {
-            // Of a run that was killed while it wrote, for example.
+            // For example, the run was killed while it was writing the report.
             troubles.add("not counted: " + place + " ("
                     + String.valueOf(e.getMessage()).lines().findFirst().orElse("") + ")");
         }

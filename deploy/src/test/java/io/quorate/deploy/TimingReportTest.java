@@ -13,12 +13,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code verify} tells at its end; Maven is a stand-in that writes reports as the real one does. */
+/**
+ * Tests the timing report that {@code verify} prints at the end. Maven is replaced by a stub that writes reports in the
+ * same format.
+ */
 class TimingReportTest {
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
 
-    /** What the real one prints when it begins a module. */
+    /** The header that Maven prints when it starts a module. */
     private static final String HEADER = "[INFO] -----------------------< io.quorate:%s >------------------------";
 
     @TempDir
@@ -93,7 +96,10 @@ class TimingReportTest {
         assertThat(run.output()).endsWith("verify: cannot tell where the time went: see above\n");
     }
 
-    /** Runs Maven as the script does, with a process group of its own; it says this, leaves one report and goes on like that. */
+    /**
+     * Runs the Maven stub as the script does, in its own process group. The stub writes one report, prints
+     * {@code says}, and then runs the commands in {@code end}.
+     */
     private CommandRun verify(String says, String end) throws IOException {
         Path report = report("deploy", "failsafe", "NewIT", "5.0");
         Path mvn = Files.writeString(

@@ -15,15 +15,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which parts {@code verify --all} runs; Maven, git and what they look at are stand-ins. */
+/** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
-    /** With one larger model. */
+    /** The number of parts if there is one large model configuration. */
     private static final int PARTS = 26;
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
 
-    /** Maven writes down what it is told, and fails with the simulation if it is told to. */
+    /** The Maven stub records its arguments, and fails the simulation part if the file {@code fails} exists. */
     private static final String STAND_INS = """
             checked_out=c0ffee
             differences=''
@@ -188,7 +188,7 @@ class VerifyPartsTest {
                         folder.toString()));
     }
 
-    /** What Maven was told since the last question. */
+    /** Returns the Maven invocations recorded since the previous call. */
     private List<String> ran() throws IOException {
         Path file = folder.resolve("ran");
         List<String> lines = Files.exists(file) ? Files.readAllLines(file) : List.of();

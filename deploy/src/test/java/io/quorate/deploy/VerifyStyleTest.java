@@ -11,7 +11,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of the two Mavens of {@code verify} always judges the style, and its verdict counts; Maven and git are stand-ins. */
+/**
+ * Verifies that one of the two Maven processes of {@code verify} always checks the code style, and that its result
+ * affects the outcome. Maven and git are stubs.
+ */
 class VerifyStyleTest {
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -60,7 +63,7 @@ class VerifyStyleTest {
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.output()).contains("the style does not hold");
         assertThat(folder.resolve("passed"))
-                .as("of the first part, or of a later one")
+                .as("the record of any passed part")
                 .doesNotExist();
         assertThat(folder.resolve("client/target/classes")).doesNotExist();
     }

@@ -1,6 +1,6 @@
 /**
- * The distribution: its launchers, tried with a stand-in for Java, and the archive that {@code mvn package} leaves. The checks over
- * the whole checkout are in {@code tidy}.
+ * Tests the distribution: its launchers, using a stub for Java, and the archive that {@code mvn package} builds. The
+ * checks of the whole checkout are in {@code tidy}.
  */
 @NullMarked
 package io.quorate.deploy;

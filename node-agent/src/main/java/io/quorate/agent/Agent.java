@@ -95,7 +95,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running agent: the composition root. Only here do the adapters get to know each other; everything else is given what it needs.
+ * A running agent. This class is the composition root: it creates and connects the adapters, and every other class
+ * receives its dependencies from here.
  */
 public final class Agent implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
@@ -106,7 +107,7 @@ public final class Agent implements AutoCloseable {
     private final ServiceNotices notices;
     private final int raftIncarnation;
     private final CompletableFuture<AgentExit> ended = new CompletableFuture<>();
-    /** Fails when this agent cannot go on, with the reason; never completes otherwise. */
+    /** Completes exceptionally, with the reason, when this agent cannot continue. It never completes normally. */
     private final CompletableFuture<Void> left = new CompletableFuture<>();
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
@@ -132,10 +133,10 @@ public final class Agent implements AutoCloseable {
     }
 
     /**
-     * Starts an agent whose node may take part in the log.
+     * Starts an agent on a node that is allowed to participate in the Raft log.
      *
-     * @throws LogStartException if the log cannot be started; the message is for people
-     * @throws ListenException if the api address cannot be listened on
+     * @throws LogStartException if the Raft log cannot be started; the message is meant for the operator
+     * @throws ListenException if the agent cannot listen on the API address
      */
     public static Agent start(
             AgentConfig config,
@@ -203,7 +204,7 @@ public final class Agent implements AutoCloseable {
         return health.map(ServerHealth::report).orElse(HealthReport.UNCHECKED).and(space.issues());
     }
 
-    /** Returns whether this node's PostgreSQL is down, or may be promoted soon. */
+    /** Returns true if this node's PostgreSQL is down or may be promoted soon. */
     private static boolean isServerStarting(ClusterLog log, StatusExchange exchange) {
         ClusterState state = log.applied().state();
         return state.switchover().isPresent()
@@ -254,7 +255,7 @@ public final class Agent implements AutoCloseable {
         return new LeftBehind(new RecoveryFiles(config.directories().state()));
     }
 
-    /** Of what no decision waits for. */
+    /** Starts the background tasks. The control loop never waits for them. */
     private SettingsTrials startKeepers(
             RatisClusterLog log, StatusBoard board, PeerChannels channels, Journal journal) {
         ReleaseFile released = new ReleaseFile(config.directories().state());
@@ -295,7 +296,7 @@ public final class Agent implements AutoCloseable {
             journal.note(Note.of(
                     log.applied().state().lastEpoch(),
                     EventCode.FENCED,
-                    "made sure that the cluster's PostgreSQL is down here: the lease's deadline had passed"));
+                    "fenced PostgreSQL on this node because the lease deadline had passed"));
         }
         return isEnded;
     }
@@ -309,17 +310,23 @@ public final class Agent implements AutoCloseable {
                 .addKeyValue("node", config.node())
                 .addKeyValue("cluster", config.cluster())
                 .addKeyValue("version", Version.number())
-                .log("the agent runs");
+                .log("agent started");
     }
 
-    /** The loop knows what it has published itself. */
+    /**
+     * Wakes the control loop for a status from another node. The loop already knows the status that it published
+     * itself.
+     */
     private void wakeAbout(NodeStatus status, AgentLoop loop) {
         if (!status.node().equals(config.node())) {
             loop.wake();
         }
     }
 
-    /** What a group without a cluster begins with. */
+    /**
+     * Returns the first command for a Raft group that has no cluster state yet: either the quorum recovery or the
+     * bootstrap command.
+     */
     private ClusterCommand firstCommand(FoundingResult.Proceed founding) {
         return founding.recovery()
                 .<ClusterCommand>map(RecoveryOrder::command)
@@ -373,14 +380,14 @@ public final class Agent implements AutoCloseable {
         LOG.atError()
                 .addKeyValue("node", config.node())
                 .addKeyValue("reason", reason)
-                .log("the agent leaves");
+                .log("the agent cannot continue and is exiting");
         ended.complete(exit(log));
         left.completeExceptionally(new IllegalStateException(reason));
     }
 
     private AgentExit exit(ClusterLog log) {
         ClusterState state = log.applied().state();
-        // Who joins is told the past first, in which it was no member.
+        // A joining node first replays older Raft log entries, in which it is not yet a member.
         boolean isToldOfItself = state.lastRaftIncarnation() >= raftIncarnation;
         if (state.isFounded() && isToldOfItself && !state.members().containsKey(config.node())) {
             return AgentExit.NOT_FOUNDED;
@@ -388,34 +395,38 @@ public final class Agent implements AutoCloseable {
         return log.health() instanceof LogHealth.Dead ? AgentExit.LOG_DEAD : AgentExit.FENCED;
     }
 
-    /** Completes when the agent has to leave by itself, with the exit code to leave with. */
+    /** Returns a future that completes with the exit code when the agent must exit on its own initiative. */
     public CompletableFuture<AgentExit> ended() {
         return ended;
     }
 
-    /** Stops PostgreSQL for good, and the primary's after another node has taken over. What is not down in time is ended at once. */
+    /**
+     * Stops PostgreSQL and keeps it stopped. A primary is stopped only after another node has taken over. If the server
+     * does not stop in time, it is killed.
+     */
     void stopServer(StopOrder order) throws InterruptedException {
         AgentLoop loop = running.orElseThrow();
         try {
             var stopped = CompletableFuture.anyOf(loop.stopServer(order.limit(), order::tell), left);
-            // The loop carries out no request after it has been fenced.
+            // The control loop does not process requests after it has been fenced.
             if (!space.hasStoppedServer()) {
                 StopWait.await(stopped, order, () -> local.server().remarks().progress(), notices);
             }
         } catch (TimeoutException | ExecutionException failed) {
             String why = failed.getCause() == null
-                    ? "this takes too long"
+                    ? "the shutdown timed out"
                     : String.valueOf(failed.getCause().getMessage());
-            order.tell(why + ": what is under way is broken off, and PostgreSQL ended at once");
+            order.tell(why + ": aborting the current operation and killing PostgreSQL");
             boolean isGone = loop.endServer();
-            LOG.atInfo().addKeyValue("gone", isGone).log("the server was ended");
+            LOG.atInfo().addKeyValue("gone", isGone).log("killed PostgreSQL");
         }
         clientSide.orElseThrow().serverStopped();
     }
 
     /**
-     * The next agent of this node is to find the lease, however busy the host is. Only this one can tell the guard of it, and waits for half of the
-     * time for which the server may write. The rest is for whoever stops the server in order.
+     * Extends the lease before this agent exits, so that the next agent on this node still holds it even on a busy
+     * host. Only this agent can pass the new deadline to the guard, so it waits for the renewal for up to half of the
+     * remaining lease time. The other half is left for a clean shutdown of the server.
      */
     void keepLease() throws InterruptedException {
         AgentLoop loop = running.orElseThrow();
@@ -423,11 +434,14 @@ public final class Agent implements AutoCloseable {
             CompletableFuture.anyOf(loop.leave(), left)
                     .get(loop.leaseRemaining().dividedBy(2).toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException unconfirmed) {
-            LOG.atInfo().addKeyValue("reason", unconfirmed.toString()).log("the lease was not kept for longer");
+            LOG.atInfo().addKeyValue("reason", unconfirmed.toString()).log("could not extend the lease before exiting");
         }
     }
 
-    /** Stops taking part and leaves PostgreSQL as it is, watched by its guard. Idempotent. */
+    /**
+     * Closes all components of the agent. PostgreSQL keeps running under the protection of its guard. This method is
+     * idempotent.
+     */
     @Override
     public void close() {
         while (!opened.isEmpty()) {
@@ -435,7 +449,7 @@ public final class Agent implements AutoCloseable {
             try {
                 part.close();
             } catch (Exception e) {
-                LOG.atWarn().setCause(e).addKeyValue("part", part).log("a part did not close");
+                LOG.atWarn().setCause(e).addKeyValue("part", part).log("could not close a component of the agent");
             }
         }
     }

@@ -14,11 +14,20 @@ import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/** The program {@code quorate-agent}: hands the command line what the commands need, and ends with their exit code. */
+/**
+ * The entry point of {@code quorate-agent}. It passes the commands their dependencies, runs the command line, and exits
+ * with the command's exit code.
+ */
 public final class AgentMain {
-    /** Held here, because a logger that nobody holds forgets its level. gRPC greets on stderr otherwise. */
+    /**
+     * A strong reference is needed, because a garbage-collected logger loses its level. At the default level, gRPC
+     * prints startup messages to stderr.
+     */
     private static final Logger GRPC = Logger.getLogger("io.grpc");
-    /** Tells a name that cannot be resolved at every attempt, with its stack; our own reporter tells it once. */
+    /**
+     * This logger reports an unresolvable host name with a stack trace on every attempt. The agent reports the problem
+     * once itself.
+     */
     private static final Logger CHANNELS = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
     private static final Logger RATIS_GRPC = Logger.getLogger("org.apache.ratis.thirdparty.io.grpc");
@@ -32,9 +41,10 @@ public final class AgentMain {
         RATIS_GRPC.setLevel(Level.WARNING);
         CHANNELS.setLevel(Level.SEVERE);
         RATIS_CHANNELS.setLevel(Level.SEVERE);
-        // Every node has a key on this curve. Otherwise a key on another one is made for each connection, too.
+        // All node keys use this curve. Without the restriction, each connection would also generate a key on another
+        // curve.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
-        // Java remembers a name that it could not resolve for 10 s, which is longer than a lease.
+        // By default, Java caches a failed DNS lookup for 10 s, which is longer than a lease.
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
         useSmallBuffers();
         ShippedLibraries.use(Path.of(System.getProperty(ShippedLibraries.HOME, ".")));
@@ -44,12 +54,15 @@ public final class AgentMain {
         System.exit(exit);
     }
 
-    /** Netty is made for much traffic: it would take megabytes at once for each processor. Ratis has a Netty of its own. */
+    /**
+     * Reduces Netty's buffer pools. The defaults are meant for heavy traffic and would allocate megabytes for each
+     * processor. Ratis has its own shaded copy of Netty.
+     */
     private static void useSmallBuffers() {
         for (String netty : List.of("io.netty", "org.apache.ratis.thirdparty.io.netty")) {
             System.getProperties().putIfAbsent(netty + ".allocator.numDirectArenas", "1");
             System.getProperties().putIfAbsent(netty + ".allocator.numHeapArenas", "1");
-            // Pieces of 512 KiB.
+            // Use chunks of 512 KiB.
             System.getProperties().putIfAbsent(netty + ".allocator.maxOrder", "6");
         }
     }

@@ -30,29 +30,39 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** One run of the program: found or come back, run until told to stop or until it must leave, say why. */
+/**
+ * Controls one run of the agent process. It bootstraps or rejoins the cluster, runs the agent until it is stopped or
+ * must exit, and reports the reason.
+ */
 public final class AgentRun {
-    /** Longer than any start takes: what hangs says so in the log. */
+    /**
+     * The start timeout that is announced to systemd. It is longer than any normal start; a start that hangs is
+     * reported in the agent log.
+     */
     private static final Duration LONGEST_START = Duration.ofMinutes(10);
 
     private static final Duration LONGEST_END = Duration.ofMinutes(2);
     private static final String STILL_THERE =
-            "the cluster's quorum was recovered, and this node's PostgreSQL could not be ended: end it";
+            "could not kill PostgreSQL on this node after a quorum recovery: stop the server manually";
 
     private final PrintStream messages;
     private final ServiceNotices notices;
     private final RunEnd end = new RunEnd();
 
-    /** @param messages where what a person must read goes */
+    /**
+     * Creates a run of the agent.
+     *
+     * @param messages the stream for messages to the operator
+     */
     AgentRun(PrintStream messages, ServiceNotices notices) {
         this.messages = messages;
         this.notices = notices;
     }
 
     /**
-     * Blocks until the agent has ended. Once.
+     * Runs the agent and blocks until it has stopped. Call this method only once.
      *
-     * @param patience for how long a first start waits for the other nodes; empty: for as long as it takes
+     * @param patience how long the first start waits for the other nodes; empty to wait indefinitely
      */
     AgentExit run(AgentConfig config, boolean isBootstrap, Optional<Duration> patience) {
         end.awaitSignal();
@@ -82,8 +92,7 @@ public final class AgentRun {
         if (!end.begin(config.directories().state())) {
             return refuse(
                     AgentExit.PRECONDITION,
-                    "another agent of " + config.node()
-                            + " runs, or 'quorate-agent stop' is stopping what one has left");
+                    "another agent is already running for node " + config.node() + ", or 'quorate-agent stop' is stopping the processes that an agent left behind");
         }
         ReleasedNode released = new ReleasedNode(config, this::tell);
         Optional<AgentExit> before = released.end();
@@ -132,20 +141,23 @@ public final class AgentRun {
         } catch (UncheckedIOException e) {
             return cannotRun(e);
         } catch (InterruptedException ended) {
-            // The next start goes on with the founding.
+            // The next start continues the bootstrap.
             return AgentExit.OK;
         }
     }
 
-    /** The others may come hours later, and whoever starts the service is not to wait for them. */
+    /**
+     * Reports readiness to systemd and then sleeps. The other nodes may start hours later, and the command that starts
+     * the service must not wait for them.
+     */
     private void rest(Duration pause) throws InterruptedException {
-        notices.status("waits for the other nodes");
+        notices.status("waiting for the other nodes");
         notices.ready();
         end.rest(pause);
     }
 
     private AgentExit cannotRun(Exception e) {
-        return refuse(AgentExit.PRECONDITION, "this machine cannot run an agent: " + e.getMessage());
+        return refuse(AgentExit.PRECONDITION, "could not run the agent on this machine: " + e.getMessage());
     }
 
     private AgentExit refuse(AgentExit exit, String message) {
@@ -157,12 +169,15 @@ public final class AgentRun {
         messages.println("quorate-agent: " + message);
     }
 
-    /** The agent takes part no more, and its server is down or was never looked after. */
+    /**
+     * Stops the node's remaining processes after the agent has closed. At this point PostgreSQL is down, or the agent
+     * never managed it.
+     */
     private AgentExit endNode(AgentConfig config, StopOrder order) throws IOException, InterruptedException {
         Optional<AgentExit> released = new ReleasedNode(config, order::tell).end();
         if (released.isPresent()) {
             if (released.get() == AgentExit.PRECONDITION) {
-                order.failed("the data are not free yet: repeat 'quorate-agent stop'");
+                order.failed("the data directory has not been fully detached yet: run 'quorate-agent stop' again");
             } else {
                 order.done();
             }
@@ -203,7 +218,10 @@ public final class AgentRun {
             }
         }
 
-        /** Also in a pause, in which the guard has no deadline. True when no process of PostgreSQL is left. */
+        /**
+         * Kills and fences PostgreSQL, even while the cluster is paused and the guard has no deadline. Returns true if
+         * no PostgreSQL process remains.
+         */
         private boolean fence() {
             return local.isWitness()
                     || (local.fence().getAsBoolean() && local.guard().markNoLease());

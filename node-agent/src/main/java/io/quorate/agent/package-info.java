@@ -1,4 +1,7 @@
-/** The process beside each PostgreSQL. Start reading at {@link io.quorate.agent.AgentMain}. */
+/**
+ * Contains the agent, the process that runs next to each PostgreSQL server. Start reading at
+ * {@link io.quorate.agent.AgentMain}.
+ */
 @NullMarked
 package io.quorate.agent;
 

@@ -3,7 +3,7 @@ package io.quorate.common;
 import java.util.List;
 import java.util.Locale;
 
-/** Amounts of bytes with the units of PostgreSQL's {@code pg_size_pretty}. */
+/** Formats byte counts with the units of PostgreSQL's {@code pg_size_pretty}. */
 public final class ByteText {
     private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB", "PB", "EB");
     private static final double STEP = 1_024.0;

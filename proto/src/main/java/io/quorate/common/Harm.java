@@ -1,14 +1,14 @@
 package io.quorate.common;
 
-/** What a problem means for those who use the cluster, the worst first. */
+/** The impact of a problem on the users of the cluster, from the most to the least severe. */
 public enum Harm {
     NO_PRIMARY,
     WRITES_WAIT,
     NO_SUCCESSOR,
     NODE,
-    /** Better so, and nothing is broken. */
+    /** Nothing is broken, but a change is recommended. */
     ADVICE,
-    /** Nobody is harmed: there is something to know, or to tidy up. */
+    /** Users are not affected. The note is informational, or points to something that can be cleaned up. */
     NOTE;
 
     /** Returns the severity that JSON output and metrics show: critical, warning or note. */

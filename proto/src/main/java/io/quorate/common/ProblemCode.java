@@ -242,8 +242,7 @@ public enum ProblemCode {
     CONNECTIONS_REFUSED(
             Harm.WRITES_WAIT,
             "PostgreSQL refuses the application's connections",
-            Hint.of("correct that as a superuser; if the application uses another role or database, set"
-                    + " postgres.application_role and postgres.application_database in the agent configuration files")),
+            Hint.of("correct the cause as a superuser; if the application uses another role or database, set postgres.application_role and postgres.application_database in the agent configuration files")),
     CONNECTIONS_EXHAUSTED(
             Harm.WRITES_WAIT,
             "PostgreSQL has no free connection for clients",
@@ -407,9 +406,7 @@ public enum ProblemCode {
         static final Hint RETRIED = Hint.of(
                 "fix the error; the agent retries automatically. The agent log and the server log have details",
                 Hint.SHOW_AGENT_LOG);
-        static final Hint VACUUM = Hint.of("end whatever holds back the oldest transaction ID (ROLLBACK PREPARED,"
-                + " pg_drop_replication_slot, pg_terminate_backend), then run VACUUM in that database as a superuser;"
-                + " a switchover does not help");
+        static final Hint VACUUM = Hint.of("remove whatever holds back the oldest transaction ID (ROLLBACK PREPARED, pg_drop_replication_slot, pg_terminate_backend), then run VACUUM in that database as a superuser; a switchover does not help");
         static final Hint CERTIFICATE =
                 Hint.of("replace the file in ssl_cert_file; the agent reloads it within seconds");
         static final Hint DISK = Hint.of(

@@ -9,10 +9,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Transfers neither make nor lose money: every snapshot, of any node, has all accounts and the same sum.
+ * Checks that transfers neither create nor destroy money: every snapshot, on any node, must contain all accounts with
+ * the same total.
  *
- * @param accounts there are
- * @param total of their balances
+ * @param accounts the IDs of all accounts
+ * @param total the expected sum of their balances
  * @param allowsNegative whether an account may be overdrawn
  */
 public record BankChecker(Set<Integer> accounts, long total, boolean allowsNegative) implements Checker {
@@ -35,7 +36,7 @@ public record BankChecker(Set<Integer> accounts, long total, boolean allowsNegat
         findings.reads(reads);
         findings.figure("transfers-acknowledged", transfers);
         if (reads.isEmpty()) {
-            findings.doubt("nobody read the balances");
+            findings.doubt("no client read the balances");
         }
         if (transfers == 0) {
             findings.doubt("no transfer was acknowledged");
@@ -50,7 +51,7 @@ public record BankChecker(Set<Integer> accounts, long total, boolean allowsNegat
         if (!balances.keySet().equals(accounts)) {
             findings.offend("the accounts are " + balances.keySet() + ", not " + accounts, read);
         } else if (sum != total) {
-            findings.offend("the balances sum up to " + sum + ", not " + total, read);
+            findings.offend("the balances add up to " + sum + ", not " + total, read);
         } else if (!allowsNegative && balances.values().stream().anyMatch(balance -> balance < 0)) {
             findings.offend("an account is overdrawn: " + balances, read);
         }

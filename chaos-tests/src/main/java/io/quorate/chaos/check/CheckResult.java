@@ -6,12 +6,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a checker says of a run.
+ * The result of one checker for one run.
  *
- * @param reason one sentence
- * @param offences the first few
- * @param offenceCount all of them
- * @param figures what was counted or measured, by name; the name says the unit
+ * @param reason a one-sentence explanation of the verdict
+ * @param offences the first few violations
+ * @param offenceCount the total number of violations
+ * @param figures the counts and measurements by name; the name includes the unit
  */
 public record CheckResult(
         String checker,

@@ -2,9 +2,11 @@ package io.quorate.chaos.check;
 
 import io.quorate.chaos.history.History;
 
-/** Looks for one kind of broken promise. Stateless: every history is judged alone. */
+/**
+ * Checks a history for violations of one guarantee. Checkers are stateless, so each history is checked independently.
+ */
 public interface Checker {
-    /** Short, with dashes; unique among the checkers of a run. */
+    /** Returns a short, hyphenated name that is unique among the checkers of a run. */
     String name();
 
     CheckResult check(History history);

@@ -8,10 +8,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * In the end there is one primary, every other node with data streams from it on its timeline, and all have the same content.
+ * Checks that the cluster has converged at the end of a run: there is one primary, every other data node streams from
+ * it on its timeline, and all have the same content.
  *
- * @param nodes that the cluster has
- * @param reports of what each said
+ * @param nodes the names of all nodes
+ * @param reports the final report of each node
  */
 public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) implements Checker {
     public ConvergenceChecker {
@@ -34,7 +35,7 @@ public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) im
         nodes.stream()
                 .filter(node -> !answered.contains(node))
                 .sorted()
-                .forEach(node -> findings.doubt(node + " did not say what it is"));
+                .forEach(node -> findings.doubt(node + " did not report its role"));
         List<NodeReport> primaries = of(Role.PRIMARY);
         findings.figure("primaries", primaries.size());
         if (primaries.size() > 1) {
@@ -44,7 +45,7 @@ public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) im
         } else if (answered.containsAll(nodes)) {
             findings.offend("there is no primary", List.of());
         }
-        return findings.result(name(), "one primary, " + of(Role.STANDBY).size() + " standbys like it");
+        return findings.result(name(), "one primary and " + of(Role.STANDBY).size() + " matching standbys");
     }
 
     private List<NodeReport> of(Role role) {
@@ -54,7 +55,7 @@ public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) im
     private static void compare(NodeReport standby, NodeReport primary, Findings findings) {
         if (!standby.upstream().equals(Optional.of(primary.node()))) {
             findings.offend(
-                    standby.node() + " streams from " + standby.upstream().orElse("nobody") + ", not " + primary.node(),
+                    standby.node() + " streams from " + standby.upstream().orElse("no node") + ", not " + primary.node(),
                     List.of());
         }
         if (standby.timeline() != primary.timeline()) {
@@ -66,7 +67,7 @@ public record ConvergenceChecker(Set<String> nodes, List<NodeReport> reports) im
         if (standby.digest().isEmpty() || primary.digest().isEmpty()) {
             findings.doubt("the content of " + standby.node() + " was not compared with that of " + primary.node());
         } else if (!standby.digest().equals(primary.digest())) {
-            findings.offend(standby.node() + " has another content than " + primary.node(), List.of());
+            findings.offend("the content of " + standby.node() + " differs from that of " + primary.node(), List.of());
         }
     }
 }

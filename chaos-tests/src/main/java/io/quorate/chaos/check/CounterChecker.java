@@ -10,8 +10,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * A counter is never above the increments that may have happened by then, and, where the newest primary answers, never below those that
- * were acknowledged before it was asked: each increment counts once.
+ * Checks that each increment of a counter takes effect exactly once. A read must not exceed the increments that may
+ * have happened by then. A read on the newest primary must also include all increments that were acknowledged before it
+ * started.
  */
 public final class CounterChecker implements Checker {
     @Override
@@ -48,9 +49,9 @@ public final class CounterChecker implements Checker {
                     : 0;
             long upper = before(most, read.last().index());
             if (value < lower) {
-                findings.offend("the counter is " + value + ", below the " + lower + " acknowledged before", read);
+                findings.offend("the counter is " + value + ", below the " + lower + " acknowledged before the read", read);
             } else if (value > upper) {
-                findings.offend("the counter is " + value + ", above the " + upper + " asked for so far", read);
+                findings.offend("the counter is " + value + ", above the " + upper + " requested so far", read);
             }
         }
         if (reads.stream().noneMatch(epochs::isOfNewestPrimary)) {
@@ -60,7 +61,7 @@ public final class CounterChecker implements Checker {
         return findings.result(name(), reads.size() + " reads within their bounds");
     }
 
-    /** Turns amounts at indexes into sums up to them. */
+    /** Replaces the amount at each index with the running total up to that index. */
     private static void accumulate(NavigableMap<Long, Long> amounts) {
         long sum = 0;
         for (var entry : amounts.entrySet()) {

@@ -8,7 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** An epoch belongs to one node, and no node returns to an earlier one. Looks at every answer of a primary, reads too. */
+/**
+ * Checks that each epoch belongs to one node, and that no node returns to an earlier epoch. It considers every response
+ * of a primary, including reads.
+ */
 public final class EpochHolderChecker implements Checker {
     @Override
     public String name() {
@@ -27,11 +30,11 @@ public final class EpochHolderChecker implements Checker {
                 checkHolder(firstOfEpoch.computeIfAbsent(stamp.epoch(), epoch -> answer), answer, findings);
                 checkGrowth(ladders.computeIfAbsent(stamp.node(), node -> new EpochLadder()), answer, findings);
             } else if (answer.isAcknowledgement()) {
-                findings.offend(stamp.node() + " acknowledged a write in recovery", answer);
+                findings.offend(stamp.node() + " acknowledged a write while in recovery", answer);
             }
         }
         findings.figure("epochs", firstOfEpoch.size());
-        return findings.result(name(), firstOfEpoch.size() + " epochs, each of one node");
+        return findings.result(name(), firstOfEpoch.size() + " epochs, each held by one node");
     }
 
     private static List<Attempt> stamped(History history) {
@@ -45,7 +48,7 @@ public final class EpochHolderChecker implements Checker {
         Stamp stamp = answer.stamp().orElseThrow();
         String holder = first.stamp().orElseThrow().node();
         if (!holder.equals(stamp.node())) {
-            findings.offend("epoch " + stamp.epoch() + " is of " + holder + " and of " + stamp.node(), first, answer);
+            findings.offend("epoch " + stamp.epoch() + " is held by both " + holder + " and " + stamp.node(), first, answer);
         }
     }
 

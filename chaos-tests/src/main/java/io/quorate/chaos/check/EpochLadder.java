@@ -5,14 +5,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** How the newest epoch grew in the order of completions, so that it can be asked for at any moment in O(log n). For one thread. */
+/**
+ * Records how the newest epoch increased over the completions of a history, so that the newest epoch at any point can
+ * be found in O(log n). Not thread-safe.
+ */
 final class EpochLadder {
-    /** By the index of its completion: each answer of a newer epoch than all before it. */
+    /** Each response whose epoch is newer than that of all earlier responses, keyed by the index of its completion. */
     private final TreeMap<Long, Attempt> rungs = new TreeMap<>();
 
     private long newest = -1;
 
-    /** Answers are added in the order of their completion. */
+    /** Adds a response. Responses must be added in the order of their completion. */
     void add(Attempt answer) {
         long epoch = epoch(answer);
         if (epoch > newest) {
@@ -21,17 +24,20 @@ final class EpochLadder {
         }
     }
 
-    /** The first answer in the newest epoch that had answered before this event. */
+    /** Returns the first response of the newest epoch that had responded before the event with the given index. */
     Optional<Attempt> before(long index) {
         return Optional.ofNullable(rungs.lowerEntry(index)).map(Map.Entry::getValue);
     }
 
-    /** The answer that had proved a newer epoch than the given one before the attempt began. */
+    /**
+     * Returns a response that shows that an epoch newer than the given one existed before the attempt began, if there
+     * is one.
+     */
     Optional<Attempt> newerBefore(Attempt attempt, long epoch) {
         return before(attempt.invocation().index()).filter(newer -> epoch(newer) > epoch);
     }
 
-    /** Of its stamp; -1 without. */
+    /** Returns the epoch in the response's stamp, or -1 if it has no stamp. */
     static long epoch(Attempt answer) {
         return answer.stamp().map(stamp -> stamp.epoch()).orElse(-1L);
     }

@@ -2,7 +2,10 @@ package io.quorate.chaos.check;
 
 import io.quorate.chaos.history.History;
 
-/** No acknowledgement in an epoch that was asked for after one of a later epoch had been given: no two primaries take writes. */
+/**
+ * Checks that two primaries never accept writes at the same time: no write may be acknowledged in an epoch if it was
+ * sent after a later epoch had acknowledged a write.
+ */
 public final class EpochOrderChecker implements Checker {
     @Override
     public String name() {
@@ -18,10 +21,9 @@ public final class EpochOrderChecker implements Checker {
                 .filter(attempt -> attempt.stamp().isPresent())
                 .forEach(attempt -> epochs.supersededBy(attempt)
                         .ifPresent(newer -> findings.offend(
-                                "acknowledged in epoch " + EpochLadder.epoch(attempt) + " though epoch "
-                                        + EpochLadder.epoch(newer) + " had acknowledged before it began",
+                                "a write was acknowledged in epoch " + EpochLadder.epoch(attempt) + " although epoch " + EpochLadder.epoch(newer) + " had acknowledged a write before it began",
                                 newer,
                                 attempt)));
-        return findings.result(name(), "no epoch acknowledged anything after a later one");
+        return findings.result(name(), "no epoch acknowledged a write after a later epoch had done so");
     }
 }

@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Which epochs had acknowledged something at which moment of a history. */
+/** Determines which epochs had acknowledged writes at each point of a history. */
 public final class Epochs {
     private final List<Attempt> acknowledgements;
     private final EpochLadder ladder = new EpochLadder();
@@ -20,12 +20,15 @@ public final class Epochs {
         acknowledgements.forEach(ladder::add);
     }
 
-    /** Every acknowledged write, in the order of completion. */
+    /** Returns every acknowledged write, in the order of completion. */
     public List<Attempt> acknowledgements() {
         return acknowledgements;
     }
 
-    /** Whether a primary answered, and none of a newer epoch had acknowledged anything when it was asked. */
+    /**
+     * Returns true if a primary handled the attempt, and no newer epoch had acknowledged a write when the attempt
+     * began.
+     */
     public boolean isOfNewestPrimary(Attempt attempt) {
         return attempt.isOk()
                 && attempt.stamp()
@@ -34,12 +37,18 @@ public final class Epochs {
                         .isPresent();
     }
 
-    /** The acknowledgement that had proved a newer epoch than the attempt's before that began. */
+    /**
+     * Returns an acknowledgement from a newer epoch than the attempt's that completed before the attempt began, if
+     * there is one.
+     */
     Optional<Attempt> supersededBy(Attempt attempt) {
         return ladder.newerBefore(attempt, EpochLadder.epoch(attempt));
     }
 
-    /** Doubts whether anything can be said about epochs at all. */
+    /**
+     * Marks the result as inconclusive if nothing was acknowledged, or if an acknowledgement does not identify its node
+     * and epoch.
+     */
     void doubtUnlessStamped(Findings findings) {
         long unstamped = acknowledgements.stream()
                 .filter(attempt -> attempt.stamp().isEmpty())
@@ -49,7 +58,7 @@ public final class Epochs {
             findings.doubt("nothing was acknowledged");
         }
         if (unstamped > 0) {
-            findings.doubt(unstamped + " acknowledgements do not say who gave them");
+            findings.doubt(unstamped + " acknowledgements do not identify their node");
         }
     }
 }

@@ -4,7 +4,7 @@ import io.quorate.chaos.history.FaultWindow;
 import io.quorate.chaos.history.History;
 import java.util.List;
 
-/** Every fault was seen to bite. What was survived without having happened is not survived. */
+/** Checks that there is evidence that every fault took effect. Surviving a fault that never happened proves nothing. */
 public final class EvidenceChecker implements Checker {
     @Override
     public String name() {
@@ -21,8 +21,7 @@ public final class EvidenceChecker implements Checker {
         }
         faults.stream()
                 .filter(window -> window.evidence().isEmpty())
-                .forEach(window -> findings.doubt("nothing shows that fault "
-                        + window.fault().id() + " (" + window.fault().name() + ") happened"));
-        return findings.result(name(), faults.size() + " faults, each seen to happen");
+                .forEach(window -> findings.doubt("there is no evidence that fault " + window.fault().id() + " (" + window.fault().name() + ") took effect"));
+        return findings.result(name(), faults.size() + " faults, each with evidence that it took effect");
     }
 }

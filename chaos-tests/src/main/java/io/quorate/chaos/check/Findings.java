@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What a checker collects on its way to a verdict: an offence convicts, whatever else is in doubt. For one thread. */
+/**
+ * Collects a checker's observations and derives its verdict. Any violation makes the result invalid, even if other
+ * parts are inconclusive. Not thread-safe.
+ */
 public final class Findings {
     private static final int KEPT = 10;
     private static final int EVENTS_KEPT = 20;
@@ -18,12 +21,15 @@ public final class Findings {
     private final Map<String, Long> figures = new TreeMap<>();
     private long offenceCount;
 
-    /** A broken promise, shown by the completions of these operations. */
+    /** Records a violation that the completions of the given operations demonstrate. */
     public void offend(String what, Attempt... shownBy) {
         offend(what, Stream.of(shownBy).map(Attempt::last).toList());
     }
 
-    /** A broken promise, shown by these events, of which the first twenty are kept; none where something is absent. */
+    /**
+     * Records a violation that the given events demonstrate. Only the first twenty events are kept, and the list is
+     * empty if the violation is that something is missing.
+     */
     public void offend(String what, List<Event> shownBy) {
         offenceCount++;
         if (offences.size() < KEPT) {
@@ -31,7 +37,7 @@ public final class Findings {
         }
     }
 
-    /** Something without which nobody can be acquitted. */
+    /** Records a reason why the history cannot be declared valid, although it shows no violation. */
     public void doubt(String reason) {
         doubts.add(reason);
     }
@@ -40,13 +46,16 @@ public final class Findings {
         figures.put(name, value);
     }
 
-    /** Figures of what was judged, and how much of it standbys had answered. */
+    /** Records how many reads were checked, and how many of them were served by standbys. */
     void reads(List<Attempt> reads) {
         figure("reads", reads.size());
         figure("reads-of-standbys", reads.stream().filter(Attempt::isOfStandby).count());
     }
 
-    /** The verdict. */
+    /**
+     * Returns the result: INVALID if there is a violation, otherwise UNKNOWN if anything is inconclusive, and otherwise
+     * VALID.
+     */
     public CheckResult result(String checker, String acquittal) {
         if (offenceCount > 0) {
             String more = offenceCount > 1 ? " (and " + (offenceCount - 1) + " more)" : "";

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * In calm stretches something is acknowledged at least every {@code limit}. Where nobody tried, nothing is proved.
+ * Checks that a write is acknowledged at least once per {@code limit} during fault-free periods. A gap in which no
+ * write was attempted is inconclusive.
  *
- * @param calm stretches without a fault; those shorter than the limit are not judged
+ * @param calm the fault-free periods; those shorter than the limit are not checked
  */
 public record LivenessChecker(List<Stretch> calm, Duration limit) implements Checker {
     public LivenessChecker {
@@ -35,7 +36,7 @@ public record LivenessChecker(List<Stretch> calm, Duration limit) implements Che
                 .filter(stretch -> stretch.length() >= limit.toNanos())
                 .toList();
         if (judged.isEmpty()) {
-            findings.doubt("no calm stretch is as long as " + limit);
+            findings.doubt("no fault-free period is as long as " + limit);
         }
         long worst = 0;
         for (Stretch stretch : judged) {
@@ -49,7 +50,7 @@ public record LivenessChecker(List<Stretch> calm, Duration limit) implements Che
         }
         findings.figure("stretches-judged", judged.size());
         findings.figure("longest-gap-ms", worst / 1_000_000);
-        return findings.result(name(), "acknowledgements never more than " + limit + " apart in calm stretches");
+        return findings.result(name(), "acknowledgements were never more than " + limit + " apart in fault-free periods");
     }
 
     private static List<Stretch> gaps(Stretch stretch, List<Event> inside) {
@@ -72,7 +73,7 @@ public record LivenessChecker(List<Stretch> calm, Duration limit) implements Che
         if (writes.stream().anyMatch(write -> isTried(write, gap))) {
             findings.offend(what, around(gap, inside).toList());
         } else {
-            findings.doubt(what + ", and nobody tried");
+            findings.doubt(what + ", but no write was attempted");
         }
     }
 

@@ -3,24 +3,24 @@ package io.quorate.chaos.check;
 import java.util.Optional;
 
 /**
- * What one node said of itself after everything was healed.
+ * The state that one node reported after all faults were healed.
  *
- * @param timeline of its WAL
- * @param upstream the node that it streams from; absent if it streams from none
- * @param digest of the content of all tables, by the same query on every node
+ * @param timeline the timeline of its WAL
+ * @param upstream the node that it streams from; empty if it is not streaming
+ * @param digest a digest of the content of all tables, computed by the same query on every node
  */
 public record NodeReport(String node, Role role, long timeline, Optional<String> upstream, Optional<String> digest) {
-    /** What a node is. */
+    /** The role of a node. */
     public enum Role {
         PRIMARY,
         STANDBY,
-        /** Without PostgreSQL. */
+        /** The node has no PostgreSQL server. */
         WITNESS,
-        /** Did not answer: nothing else in the report says anything. */
+        /** The node did not respond, so the other fields of the report are meaningless. */
         SILENT
     }
 
-    /** Of a node that did not answer. */
+    /** Returns the report for a node that did not respond. */
     public static NodeReport silent(String node) {
         return new NodeReport(node, Role.SILENT, 0, Optional.empty(), Optional.empty());
     }

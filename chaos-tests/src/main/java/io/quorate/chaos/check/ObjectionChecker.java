@@ -4,10 +4,11 @@ import io.quorate.chaos.history.History;
 import java.util.List;
 
 /**
- * Whoever did something to the cluster found nothing wrong with its answer. Most faults do not look; what a DBA does has to be possible, the
- * status has to say what a person should do about it, and that has to help.
+ * Checks that the actions performed on the cluster reported no problems with its reaction. Most faults do not check the
+ * reaction. A DBA action must be possible, the status must say what the operator should do about it, and that advice
+ * must work.
  *
- * @param objections as sentences
+ * @param objections the reported problems, as messages
  */
 public record ObjectionChecker(List<String> objections) implements Checker {
     public ObjectionChecker {

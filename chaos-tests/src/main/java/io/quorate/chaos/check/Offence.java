@@ -4,10 +4,10 @@ import io.quorate.chaos.history.Event;
 import java.util.List;
 
 /**
- * One broken promise.
+ * One violation of a guarantee.
  *
- * @param what in words
- * @param events those that show it, to be found in the history by their indexes
+ * @param what a description of the violation
+ * @param events the events that demonstrate it, which can be found in the history by their indexes
  */
 public record Offence(String what, List<Event> events) {
     public Offence {

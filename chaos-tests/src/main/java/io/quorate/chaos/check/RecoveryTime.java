@@ -10,14 +10,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How long a fault kept clients from writing, measured by acknowledgements.
+ * How long a fault prevented clients from writing, measured by acknowledgements.
  *
- * @param gap the longest time between two acknowledgements that began or went on after the fault was injected, up to the next fault;
- *     absent if nothing was acknowledged any more
- * @param afterHeal from its healing to the first acknowledgement after it; absent if there was none, or no healing
+ * @param gap the longest interval between two acknowledgements that began or continued after the fault was injected, up
+ *     to the next fault; empty if nothing was acknowledged afterwards
+ * @param afterHeal the time from healing the fault to the next acknowledgement; empty if there was none, or the fault
+ *     was not healed
  */
 public record RecoveryTime(Fault fault, Optional<Duration> gap, Optional<Duration> afterHeal) {
-    /** Of every fault of a run. */
+    /** Returns the recovery time of every fault in a run. */
     public static List<RecoveryTime> of(History history) {
         List<Event> acknowledged = new Epochs(history)
                 .acknowledgements().stream().map(attempt -> attempt.last()).toList();
@@ -44,7 +45,10 @@ public record RecoveryTime(Fault fault, Optional<Duration> gap, Optional<Duratio
         return new RecoveryTime(window.fault(), longestGap(window.from(), end, acknowledged, lastTry), afterHeal);
     }
 
-    /** Gaps that overlap with [from, end]: the first reaches back to the last acknowledgement before, the last to the last try. */
+    /**
+     * Returns the longest gap that overlaps [from, end]. The first gap starts at the last acknowledgement before that
+     * range, and the last gap ends at the last attempted write.
+     */
     private static Optional<Duration> longestGap(long from, long end, List<Event> acknowledged, long lastTry) {
         long longest = -1;
         long last = from;
@@ -66,7 +70,10 @@ public record RecoveryTime(Fault fault, Optional<Duration> gap, Optional<Duratio
         return Optional.of(Duration.ofNanos(Math.max(longest, silence)));
     }
 
-    /** What a bound is meant for: the gap where a majority was left to go on, else the time after healing. */
+    /**
+     * Returns the time that a bound applies to: the gap if the fault left a majority running, and otherwise the time
+     * after healing.
+     */
     public Optional<Duration> judged() {
         return fault.keepsMajority() ? gap : afterHeal;
     }

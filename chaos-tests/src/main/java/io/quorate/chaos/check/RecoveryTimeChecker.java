@@ -5,9 +5,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Exports how long each fault kept clients from writing. The bound is a generous one: figures are for the trend, not for the verdict.
+ * Measures how long each fault prevented clients from writing. The bound is generous, because the measurements are
+ * meant for tracking trends and not for the verdict.
  *
- * @param bound on the time without acknowledgements
+ * @param bound the longest allowed time without acknowledgements
  */
 public record RecoveryTimeChecker(Duration bound) implements Checker {
     @Override
@@ -23,7 +24,7 @@ public record RecoveryTimeChecker(Duration bound) implements Checker {
             findings.doubt("there was no fault");
         }
         times.forEach(time -> judge(time, findings));
-        return findings.result(name(), times.size() + " faults, writes back within " + bound);
+        return findings.result(name(), times.size() + " faults, writes resumed within " + bound);
     }
 
     private void judge(RecoveryTime time, Findings findings) {
@@ -31,7 +32,7 @@ public record RecoveryTimeChecker(Duration bound) implements Checker {
         time.gap().ifPresent(gap -> findings.figure(fault + "-gap-ms", gap.toMillis()));
         time.afterHeal().ifPresent(after -> findings.figure(fault + "-after-heal-ms", after.toMillis()));
         if (time.judged().isEmpty()) {
-            findings.offend("nothing was acknowledged any more after " + fault, List.of());
+            findings.offend("no write was acknowledged after " + fault, List.of());
         } else if (time.judged().get().compareTo(bound) > 0) {
             findings.offend(
                     fault + " kept clients from writing for " + time.judged().get() + ", more than " + bound,

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Acknowledged writes are in the final read, and what is in the final read was attempted. */
+/** Checks that the final read contains every acknowledged write, and only writes that were attempted. */
 public final class SetChecker implements Checker {
     @Override
     public String name() {
@@ -35,14 +35,14 @@ public final class SetChecker implements Checker {
         }
         Optional<Attempt> last = finalRead(history);
         if (last.isEmpty()) {
-            findings.doubt("there is no final read of the whole set that succeeded");
+            findings.doubt("no final read of the whole set succeeded");
             return findings.result(name(), "");
         }
         if (!epochs.isOfNewestPrimary(last.get())) {
             findings.doubt("the final read was not answered by the newest primary");
         }
         compare(adds, last.get(), findings);
-        return findings.result(name(), acknowledged + " acknowledged writes are there");
+        return findings.result(name(), "all " + acknowledged + " acknowledged writes are present");
     }
 
     private static Optional<Attempt> finalRead(History history) {
@@ -56,7 +56,7 @@ public final class SetChecker implements Checker {
         Set<Long> found = new HashSet<>();
         for (long element : ((SetRead) last.operation()).elements().orElseThrow()) {
             if (!found.add(element)) {
-                findings.offend(element + " is there twice", last);
+                findings.offend(element + " appears twice", last);
             }
         }
         Map<Long, Attempt> attempted = new HashMap<>();
@@ -75,9 +75,9 @@ public final class SetChecker implements Checker {
         for (long element : found) {
             Attempt add = attempted.get(element);
             if (add == null) {
-                findings.offend(element + " is there, though nobody wrote it", last);
+                findings.offend(element + " is present, although it was never written", last);
             } else if (add.outcome() == Outcome.FAIL) {
-                findings.offend(element + " is there, though its write failed", add, last);
+                findings.offend(element + " is present, although its write failed", add, last);
             }
         }
     }

@@ -14,9 +14,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows every element through all reads. Reads of the newest primary must have all that was acknowledged before, and all that a primary
- * has shown before and that no failover can excuse: in the same epoch, or in two epochs (then it had survived one). Other reads of what
- * was not acknowledged may have been of what a dying primary had not replicated; when it vanishes it is counted as seen and lost.
+ * Tracks every element through all reads. A read on the newest primary must contain every element that was acknowledged
+ * before it. It must also contain every element that a primary returned earlier, if no failover can explain the loss:
+ * that is, if the element was read in the same epoch, or in two epochs, so that it had survived a failover. Any other
+ * unacknowledged element that was read may not have been replicated by a failing primary, and is only counted as seen
+ * and lost if it disappears.
  */
 public final class SetFullChecker implements Checker {
     @Override
@@ -30,10 +32,10 @@ public final class SetFullChecker implements Checker {
         Run run = new Run(history, findings);
         run.attempts.forEach(run::complete);
         run.finish();
-        return findings.result(name(), run.judged + " reads of primaries have all they must have");
+        return findings.result(name(), run.judged + " reads on primaries contain all required elements");
     }
 
-    /** What is known of one element. */
+    /** The observations of one element. */
     private static final class Element {
         private final long id;
         private @Nullable Attempt add;
@@ -48,7 +50,7 @@ public final class SetFullChecker implements Checker {
             this.id = id;
         }
 
-        /** Whether this read has to have it, and why. */
+        /** Records that a read lacks this element, and determines whether the read was required to contain it. */
         void miss(Attempt read) {
             isBack = false;
             if (seen != null && seen.isBefore(read) && missedBy == null) {
@@ -78,7 +80,7 @@ public final class SetFullChecker implements Checker {
         }
     }
 
-    /** One pass over a history, in the order of completions. */
+    /** One pass over a history, in the order of completion. */
     private static final class Run {
         private final List<Attempt> attempts;
         private final Epochs epochs;
@@ -118,7 +120,7 @@ public final class SetFullChecker implements Checker {
                 element.seen = read;
                 Attempt add = element.add;
                 if (add == null || read.last().index() < add.invocation().index()) {
-                    findings.offend("read " + id + ", which nobody had written", read);
+                    findings.offend("read " + id + ", which was never written", read);
                 } else if (add.outcome() == Outcome.FAIL) {
                     findings.offend("read " + id + ", whose write failed", add, read);
                 }

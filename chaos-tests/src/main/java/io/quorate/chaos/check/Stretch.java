@@ -8,19 +8,22 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A part of a run.
+ * A time interval within a run.
  *
- * @param from ns since the run began
- * @param until ns since the run began, not before {@code from}
+ * @param from the start, in nanoseconds since the run began
+ * @param until the end, in nanoseconds since the run began; not before {@code from}
  */
 public record Stretch(long from, long until) {
     public Stretch {
         if (from < 0 || until < from) {
-            throw new IllegalArgumentException("from " + from + " until " + until);
+            throw new IllegalArgumentException("invalid interval from " + from + " until " + until);
         }
     }
 
-    /** The parts of a run without a fault, each beginning only after the grace that healing is given. */
+    /**
+     * Returns the fault-free periods of a run. Each starts only after a grace period that follows the healing of the
+     * previous fault.
+     */
     public static List<Stretch> calm(History history, Duration grace) {
         List<FaultWindow> windows = FaultWindow.of(history).stream()
                 .sorted(Comparator.comparingLong(FaultWindow::from))

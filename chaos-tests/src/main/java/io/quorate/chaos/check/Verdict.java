@@ -1,10 +1,10 @@
 package io.quorate.chaos.check;
 
-/** What a checker has found. Only {@link #VALID} lets a run pass. */
+/** The verdict of a checker. A run passes only with {@link #VALID}. */
 public enum Verdict {
     VALID,
-    /** A promise was broken, and here is where. */
+    /** A guarantee was violated. */
     INVALID,
-    /** Nothing can be said: what would prove it is missing. */
+    /** The history lacks the evidence that is needed for a verdict. */
     UNKNOWN
 }

@@ -1,6 +1,7 @@
 /**
- * Convicts or acquits a history. Checkers are pure: a history in, a verdict with the offending operations out. What they mean is in the
- * table of chaos-tests/README.md. Start at {@link io.quorate.chaos.check.Checker}.
+ * Checks a history against the guarantees. Checkers have no side effects: they take a history, and return a verdict
+ * with the violating operations. The table in chaos-tests/README.md describes each checker. Start at
+ * {@link io.quorate.chaos.check.Checker}.
  */
 @NullMarked
 package io.quorate.chaos.check;

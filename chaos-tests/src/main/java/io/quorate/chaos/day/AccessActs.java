@@ -5,7 +5,7 @@ import static io.quorate.chaos.day.Place.DATABASE;
 import io.quorate.common.ProblemCode;
 import java.util.List;
 
-/** The application's role, and who may connect to which database. */
+/** The DBA actions that change the application's role, or who may connect to a database. */
 final class AccessActs {
     private AccessActs() {}
 
@@ -18,7 +18,7 @@ final class AccessActs {
                         .shutsClientsOut(),
                 database("postgres", "is closed", "ALLOW_CONNECTIONS false", "ALLOW_CONNECTIONS true")
                         .tells(ProblemCode.AGENT_LOGIN_REFUSED, "ALLOW_CONNECTIONS true"),
-                database("postgres", "lets nobody in", "CONNECTION LIMIT 0", "CONNECTION LIMIT -1")
+                database("postgres", "has a connection limit of 0", "CONNECTION LIMIT 0", "CONNECTION LIMIT -1")
                         .tells(ProblemCode.AGENT_LOGIN_REFUSED, "CONNECTION LIMIT -1"),
                 Act.at(
                                 DATABASE,

@@ -30,12 +30,12 @@ public record Act(
         return new Act(name, place, does, "", List.of(), true, true);
     }
 
-    /** Ended by the DBA. */
+    /** Returns a copy that the DBA reverts with the given script. */
     Act ended(String script) {
         return new Act(name, place, does, script, told, keepsClients, bearsLoss);
     }
 
-    /** Ended by the agents: true once they have. */
+    /** Returns a copy that the agents are expected to revert. The SQL condition becomes true once they have. */
     Act rightAgainWhen(String condition) {
         return ended("is \"" + condition + "\"");
     }
@@ -50,12 +50,12 @@ public record Act(
                 .toArray(String[]::new));
     }
 
-    /** Clients that come now are turned away, as the DBA wanted. */
+    /** Returns a copy during which new client connections are intentionally rejected. */
     Act shutsClientsOut() {
         return new Act(name, place, does, ends, told, false, bearsLoss);
     }
 
-    /** Nobody takes over meanwhile, as the DBA wanted. */
+    /** Returns a copy during which failover is intentionally disabled. */
     Act holdsFailover() {
         return new Act(name, place, does, ends, told, keepsClients, false);
     }

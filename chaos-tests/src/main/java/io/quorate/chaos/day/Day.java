@@ -7,7 +7,10 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The acts of a day, in an order that a seed decides: each comes once before any comes again. */
+/**
+ * Generates the DBA actions of a simulated day, in an order that a seed determines. Every action occurs once before any
+ * is repeated.
+ */
 public final class Day {
     private static final Duration SHORTEST = Duration.ofSeconds(1);
     private static final Duration LONGEST = Duration.ofSeconds(5);
@@ -15,13 +18,13 @@ public final class Day {
     private Day() {}
 
     /**
-     * An act of a certain day.
+     * One scheduled action.
      *
-     * @param lasts before it is ended
+     * @param lasts how long the action lasts before it is reverted
      */
     public record Entry(Act act, Duration lasts) {}
 
-    /** All that are known. */
+    /** Returns all known actions. */
     public static List<Act> acts() {
         return Stream.of(
                         RoleActs.all(),
@@ -35,11 +38,15 @@ public final class Day {
                 .toList();
     }
 
-    /** @throws IllegalArgumentException when no act is wanted */
+    /**
+     * Returns the given number of actions, chosen from those that the filter accepts.
+     *
+     * @throws IllegalArgumentException if the filter accepts no action
+     */
     public static List<Entry> of(long seed, int count, Predicate<Act> wanted) {
         List<Act> acts = acts().stream().filter(wanted).toList();
         if (acts.isEmpty()) {
-            throw new IllegalArgumentException("no act is wanted of " + acts());
+            throw new IllegalArgumentException("the filter accepts none of the actions " + acts());
         }
         SplittableRandom random = new SplittableRandom(seed);
         List<Entry> day = new ArrayList<>();

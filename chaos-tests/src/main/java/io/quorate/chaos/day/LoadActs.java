@@ -7,7 +7,7 @@ import static io.quorate.chaos.day.Place.STANDBY;
 import io.quorate.common.ProblemCode;
 import java.util.List;
 
-/** What a server has to do besides, and who is in its way. */
+/** The DBA actions that put extra load on a server, or block it. */
 final class LoadActs {
     private static final String LEAVE = "leave";
     private static final String TABLE =
@@ -54,7 +54,7 @@ final class LoadActs {
         return List.of(
                 Act.at(
                                 STANDBY,
-                                "somebody reads long on a standby",
+                                "a long query runs on a standby",
                                 "during 'SELECT count(*), pg_sleep(80) FROM account'")
                         .ended(LEAVE),
                 Act.at(

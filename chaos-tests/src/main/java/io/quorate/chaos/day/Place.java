@@ -1,13 +1,13 @@
 package io.quorate.chaos.day;
 
-/** Where an act is done. */
+/** The server on which an action is performed. */
 public enum Place {
-    /** What all servers have from the primary: done there, and ended on whichever is the primary then. */
+    /** A replicated change, which is made on the primary and reverted on whichever node is the primary by then. */
     DATABASE("the database"),
-    /** The primary's own server, ended on the same one, whatever it is then. */
+    /** The primary's own server. The action is reverted on the same server, whatever its role is by then. */
     PRIMARY("the primary"),
     STANDBY("a standby"),
-    /** One after the other. */
+    /** Every server, one after another. */
     EVERY_SERVER("every server");
 
     private final String text;

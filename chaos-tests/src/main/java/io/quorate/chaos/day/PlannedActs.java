@@ -6,7 +6,7 @@ import static io.quorate.chaos.day.Place.STANDBY;
 import io.quorate.common.ProblemCode;
 import java.util.List;
 
-/** What clusterctl is for. */
+/** The DBA actions that are planned operations with clusterctl. */
 final class PlannedActs {
     private static final String RESTART = " && ctl restart --pending --yes";
 
@@ -22,8 +22,8 @@ final class PlannedActs {
                 Act.at(DATABASE, "clusterctl restarts every server", "ctl restart --yes"),
                 Act.at(STANDBY, "clusterctl restarts a standby", "ctl restart \"$(hostname)\" --yes"),
                 Act.at(DATABASE, "clusterctl reloads every server", "ctl reload"),
-                // The agent deletes no data, and says that somebody has to.
-                Act.at(STANDBY, "clusterctl clones a standby anew", "ctl reinit \"$(hostname)\" --yes")
+                // The agent never deletes the old data, and reports that the operator has to.
+                Act.at(STANDBY, "clusterctl rebuilds a standby", "ctl reinit \"$(hostname)\" --yes")
                         .ended("rm -rf /pg/data.moved-*"),
                 Act.at(STANDBY, "a standby is in maintenance", "ctl member set \"$(hostname)\" --maintenance on")
                         .ended("ctl member set \"$(hostname)\" --maintenance off")
@@ -32,7 +32,8 @@ final class PlannedActs {
                         .ended("ctl resume")
                         .tells(ProblemCode.PAUSED)
                         .holdsFailover(),
-                // What ends an act is repeated until it succeeds, and --reset refuses what is not set any more.
+                // The revert script is retried until it succeeds, and --reset fails for a parameter that is no longer
+                // set, so set the value instead.
                 Act.at(
                                 DATABASE,
                                 "max_connections is lowered, and back",

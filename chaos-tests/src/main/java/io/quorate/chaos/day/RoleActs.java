@@ -4,7 +4,7 @@ import static io.quorate.chaos.day.Place.DATABASE;
 
 import java.util.List;
 
-/** Roles, rights, databases: what hardening scripts and restored backups change. */
+/** The DBA actions that change roles, privileges and databases, as hardening scripts and restored dumps do. */
 final class RoleActs {
     private static final String RECONNECT = "; sql 'SELECT count(pg_terminate_backend(pid)) FROM pg_stat_replication'";
     private static final String ALL_STREAM =
@@ -17,7 +17,7 @@ final class RoleActs {
         return List.of(
                 Act.at(DATABASE, "the superuser may not log in", "sql 'ALTER ROLE postgres NOLOGIN'")
                         .rightAgainWhen("true"),
-                Act.at(DATABASE, "the superuser is none any more", "sql 'ALTER ROLE postgres NOSUPERUSER'")
+                Act.at(DATABASE, "the superuser loses SUPERUSER", "sql 'ALTER ROLE postgres NOSUPERUSER'")
                         .rightAgainWhen("rolsuper FROM pg_roles WHERE rolname = 'postgres'"),
                 replication("has another password", "PASSWORD 'another'"),
                 replication("may not connect", "CONNECTION LIMIT 0"),
@@ -26,24 +26,27 @@ final class RoleActs {
                 replication("may not replicate", "NOREPLICATION"),
                 Act.at(
                                 DATABASE,
-                                "nobody may connect to database postgres",
+                                "CONNECT on database postgres is revoked from PUBLIC",
                                 "sql 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'")
                         .rightAgainWhen("has_database_privilege('quorate_replication', 'postgres', 'CONNECT')"),
                 everybody("another role", "role = 'pg_monitor'", "role"),
-                everybody("a short time-out", "statement_timeout = '300ms'", "statement_timeout"),
-                everybody("a lock time-out", "lock_timeout = '100ms'", "lock_timeout"),
+                everybody("a short statement timeout", "statement_timeout = '300ms'", "statement_timeout"),
+                everybody("a lock timeout", "lock_timeout = '100ms'", "lock_timeout"),
                 everybody("another search_path", "search_path = 'public, pg_catalog'", "search_path"),
                 everybody(
-                                "a library that is missing",
+                                "a missing preload library",
                                 "session_preload_libraries = " + LIBRARY,
                                 "session_preload_libraries")
                         .tells(LIBRARY)
                         .shutsClientsOut(),
-                everybody("only reads", "default_transaction_read_only = on", "default_transaction_read_only")
+                everybody("read-only transactions", "default_transaction_read_only = on", "default_transaction_read_only")
                         .shutsClientsOut());
     }
 
-    /** Standbys have to connect anew as well: what holds shows then only. */
+    /**
+     * Returns an action that changes the replication role. It also disconnects the standbys, because the change takes
+     * effect only when they reconnect.
+     */
     private static Act replication(String what, String change) {
         return Act.at(
                         DATABASE,
@@ -53,7 +56,7 @@ final class RoleActs {
     }
 
     private static Act everybody(String what, String setting, String name) {
-        return Act.at(DATABASE, "everybody's sessions have " + what, "sql \"ALTER ROLE ALL SET " + setting + "\"")
+        return Act.at(DATABASE, "all sessions have " + what, "sql \"ALTER ROLE ALL SET " + setting + "\"")
                 .ended("sql 'ALTER ROLE ALL RESET " + name + "'");
     }
 }

@@ -7,7 +7,7 @@ import static io.quorate.chaos.day.Place.STANDBY;
 import io.quorate.common.ProblemCode;
 import java.util.List;
 
-/** PostgreSQL's settings, past {@code clusterctl settings}. */
+/** The DBA actions that change PostgreSQL settings without using {@code clusterctl settings}. */
 final class SettingActs {
     private static final String RELOAD = "; sql 'SELECT pg_reload_conf()'";
     private static final String OWN = "\"$STATE/postgresql.user.conf\"";
@@ -28,7 +28,7 @@ final class SettingActs {
                         .tells(ProblemCode.SETTING_REVERTED, "synchronous_standby_names"),
                 Act.at(
                                 STANDBY,
-                                "ALTER SYSTEM has a standby follow a stranger",
+                                "ALTER SYSTEM points a standby at an unknown host",
                                 alter("primary_conninfo", "host=192.0.2.1 user=nobody"))
                         .rightAgainWhen("current_setting('primary_conninfo') NOT LIKE '%192.0.2.1%'")
                         .tells(ProblemCode.SETTING_REVERTED, "primary_conninfo"),
@@ -42,7 +42,7 @@ final class SettingActs {
                 appended(EVERY_SERVER, "a comment in Latin-1", OWN_HBA, "# B\\374ro"),
                 included(OWN, "include_if_exists = day.conf", "work_mem = 5MB"),
                 appended(PRIMARY, "an invalid line", OWN, "work_mem = plenty").tells("work_mem"),
-                appended(STANDBY, "a line that is none", OWN, "= = =").tells("postgresql.user.conf"),
+                appended(STANDBY, "a syntax error", OWN, "= = =").tells("postgresql.user.conf"),
                 appended(EVERY_SERVER, "an invalid line", OWN_HBA, "host everything")
                         .tells("pg_hba.user.conf")
                         .shutsClientsOut());
@@ -52,14 +52,16 @@ final class SettingActs {
         return "sql \"ALTER SYSTEM SET " + name + " = '" + value + "'\"" + RELOAD;
     }
 
-    /** The agents take it back, and say so. */
+    /**
+     * Returns an action that changes a parameter that Quorate manages. The agents revert the change and report that.
+     */
     private static Act owned(Place place, String name, String value, String before) {
         return Act.at(place, "ALTER SYSTEM sets " + name + " " + value + " on " + place, alter(name, value))
                 .rightAgainWhen("current_setting('" + name + "') = '" + before + "'")
                 .tells(ProblemCode.SETTING_REVERTED, name);
     }
 
-    /** The DBA's own affair. */
+    /** Returns an action that changes a parameter that the DBA is free to set. */
     private static Act free(Place place, String name, String value) {
         return Act.at(place, "ALTER SYSTEM sets " + name + " " + value + " on " + place, alter(name, value))
                 .ended("sql 'ALTER SYSTEM RESET " + name + "'" + RELOAD);

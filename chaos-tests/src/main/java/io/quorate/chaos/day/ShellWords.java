@@ -1,14 +1,15 @@
 package io.quorate.chaos.day;
 
 /**
- * What the scripts of acts are made of; a shell reads it first. It wants {@code ENDPOINTS}, those of all agents, and {@code STATE}, the state
- * directory of the host's own.
- *
+ * The shell functions that the scripts of DBA actions use. The shell reads them first. They need the variables
+ * {@code ENDPOINTS}, with the endpoints of all agents, and {@code STATE}, with the state directory of the host's agent.
  * <ul>
- *   <li>{@code sql STATEMENT [DATABASE]} is done by the superuser, past what is set for everybody; {@code is CONDITION [DATABASE]} succeeds when it holds
- *   <li>{@code during STATEMENT} is a session that goes on in the background, {@code idle COUNT ROLE}, more than 80, are some that do nothing; {@code leave}
- *       ends them. Ten that fail to begin together find no room later: to fill a server takes more than it has room for
- *   <li>{@code by_hand} is pg_ctl, {@code ctl} is clusterctl
+ * <li>{@code sql STATEMENT [DATABASE]} runs a statement as the superuser, overriding any settings for all roles.
+ * {@code is CONDITION [DATABASE]} succeeds if the condition is true.
+ * <li>{@code during STATEMENT} runs a session in the background. {@code idle COUNT ROLE} opens more than 80 idle
+ * sessions, and {@code leave} terminates both kinds. A group of ten sessions that fails to start does not find enough
+ * free connections later, so filling a server takes more sessions than it allows.
+ * <li>{@code by_hand} runs pg_ctl, and {@code ctl} runs clusterctl.
  * </ul>
  */
 public final class ShellWords {

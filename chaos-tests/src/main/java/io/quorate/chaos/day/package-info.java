@@ -1,6 +1,6 @@
 /**
- * What a DBA does on an ordinary day, as data: each act, how it is ended, and what the cluster has to say meanwhile. Pure.
- * Begin with {@link io.quorate.chaos.day.Act}.
+ * Describes, as data, what a DBA does on an ordinary day: each action, how it is reverted, and what the cluster must
+ * report in the meantime. This package has no side effects. Start with {@link io.quorate.chaos.day.Act}.
  */
 @NullMarked
 package io.quorate.chaos.day;

@@ -5,7 +5,7 @@ import java.util.Optional;
 /**
  * An operation from its invocation to its completion.
  *
- * @param completion absent when the run ended before
+ * @param completion the completion event; empty if the run ended first
  */
 public record Attempt(Event invocation, Optional<Event> completion) {
     public Outcome outcome() {
@@ -22,12 +22,12 @@ public record Attempt(Event invocation, Optional<Event> completion) {
         return outcome() == Outcome.OK;
     }
 
-    /** A write whose success was told to the client: a promise. */
+    /** Returns true if this is a write whose success was reported to the client, so that it must be durable. */
     public boolean isAcknowledgement() {
         return isOk() && operation().isWrite();
     }
 
-    /** With what was found, if it succeeded. */
+    /** Returns the operation, including its result if it succeeded. */
     public Operation operation() {
         return completion.map(Event::operation).orElse(invocation.operation());
     }
@@ -36,22 +36,25 @@ public record Attempt(Event invocation, Optional<Event> completion) {
         return completion.flatMap(Event::stamp);
     }
 
-    /** A server in recovery answered. */
+    /** Returns true if the operation succeeded on a server in recovery. */
     public boolean isOfStandby() {
         return isOk() && stamp().filter(stamp -> !stamp.isPrimary()).isPresent();
     }
 
-    /** Index of the event from which on it cannot take effect any more; never ({@link Long#MAX_VALUE}) if its outcome is not known. */
+    /**
+     * Returns the index of the event after which the operation can no longer take effect, or {@link Long#MAX_VALUE} if
+     * its outcome is unknown.
+     */
     public long end() {
         return outcome() == Outcome.INFO ? Long.MAX_VALUE : last().index();
     }
 
-    /** Its completion, or its invocation where there is none. */
+    /** Returns the completion event, or the invocation if there is none. */
     public Event last() {
         return completion.orElse(invocation);
     }
 
-    /** Whether it had ended before the other began. */
+    /** Returns true if this operation had ended before the other one began. */
     public boolean isBefore(Attempt other) {
         return end() < other.invocation.index();
     }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes plain forms in Clojure's data notation (github.com/edn-format/edn), on one line. */
+/** Writes the result of {@link PlainForm} in Clojure's data notation EDN (github.com/edn-format/edn), on one line. */
 final class EdnText {
     private final StringBuilder text = new StringBuilder();
 
@@ -66,7 +66,10 @@ final class EdnText {
         text.append(map.isEmpty() ? "{}" : "}");
     }
 
-    /** With no other escapes than the format has: readers refuse those of JSON, and take every other character as it is. */
+    /**
+     * Writes a string using only the escapes that EDN defines. EDN readers reject JSON's other escapes, and accept
+     * every other character literally.
+     */
     private void string(String string) {
         text.append('"');
         string.chars().forEach(c -> {

@@ -3,12 +3,12 @@ package io.quorate.chaos.history;
 import java.util.Optional;
 
 /**
- * One line of a history.
+ * One event of a history.
  *
- * @param index dense from 0; the order of everything in the run
- * @param time ns since the run began, by one monotonic clock
- * @param stamp who executed it; absent where no server answered
- * @param error what the client was told instead of success
+ * @param index the position in the total order of the run, counted from 0 without gaps
+ * @param time nanoseconds since the run began, from a single monotonic clock
+ * @param stamp identifies the server that executed the operation; empty if no server responded
+ * @param error the error that the client received, if any
  */
 public record Event(
         long index,
@@ -20,10 +20,10 @@ public record Event(
         Optional<String> error) {
     public Event {
         if (index < 0 || time < 0) {
-            throw new IllegalArgumentException("event " + index + " at " + time);
+            throw new IllegalArgumentException("invalid event index " + index + " or time " + time);
         }
         if (process.isNemesis() != operation instanceof Fault || (process.isNemesis() && type != EventType.INFO)) {
-            throw new IllegalArgumentException("process " + process + " does not record " + type + " of " + operation);
+            throw new IllegalArgumentException("process " + process + " cannot record " + type + " of " + operation);
         }
     }
 }

@@ -1,13 +1,16 @@
 package io.quorate.chaos.history;
 
-/** What an event says of an operation. */
+/** The meaning of an event for its operation. */
 public enum EventType {
-    /** A client begins. */
+    /** A client starts the operation. */
     INVOKE,
-    /** It has happened. */
+    /** The operation took effect. */
     OK,
-    /** It has certainly not happened, and never will. */
+    /** The operation certainly did not take effect, and never will. */
     FAIL,
-    /** Not known: it may have happened, may happen later, or never. Also what the nemesis does. */
+    /**
+     * The outcome is unknown: the operation may have taken effect, may do so later, or never will. All nemesis events
+     * have this type too.
+     */
     INFO
 }

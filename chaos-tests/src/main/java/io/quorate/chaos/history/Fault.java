@@ -4,12 +4,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the nemesis does to hosts.
+ * A fault that the nemesis injects into hosts, or heals.
  *
- * @param id of the fault: the same when it is injected and when it is healed, and used for no other
- * @param keepsMajority that those who remain are expected to go on serving while it lasts
- * @param targets names of hosts; empty for all
- * @param evidence what was seen of it (a rule's counter, a stopped pid); absent as long as nothing was
+ * @param id the unique ID of the fault, which is the same for its injection and its healing
+ * @param keepsMajority true if the remaining nodes are expected to keep serving while the fault lasts
+ * @param targets the names of the affected hosts; empty for all hosts
+ * @param evidence an observation that shows that the fault took effect, such as a firewall rule's counter or a stopped
+ *     process; empty if there is none yet
  */
 public record Fault(
         int id, String name, Stage stage, boolean keepsMajority, List<String> targets, Optional<String> evidence)
@@ -18,18 +19,18 @@ public record Fault(
         targets = List.copyOf(targets);
     }
 
-    /** Begins or ends a fault. */
+    /** Whether the fault is being injected or healed. */
     public enum Stage {
         INJECT,
         HEAL
     }
 
-    /** The same with what was seen of it. */
+    /** Returns a copy with the given evidence. */
     public Fault seen(String what) {
         return new Fault(id, name, stage, keepsMajority, targets, Optional.of(what));
     }
 
-    /** The same fault, ended. */
+    /** Returns a copy that represents the healing of this fault. */
     public Fault healed() {
         return new Fault(id, name, Stage.HEAL, keepsMajority, targets, Optional.empty());
     }

@@ -7,16 +7,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A fault from the moment it began to bite until it was gone.
+ * The period of a fault, from the start of its injection to the end of its healing.
  *
- * @param events all that the nemesis recorded of it, in order
+ * @param events all events that the nemesis recorded for the fault, in order
  */
 public record FaultWindow(List<Event> events) {
     public FaultWindow {
         events = List.copyOf(events);
     }
 
-    /** All faults of a run, in the order of their injection. */
+    /** Returns all faults of a run, in the order of their injection. */
     public static List<FaultWindow> of(History history) {
         Map<Integer, List<Event>> byId = new LinkedHashMap<>();
         for (Event event : history.nemesis()) {
@@ -26,7 +26,7 @@ public record FaultWindow(List<Event> events) {
         return byId.values().stream().map(FaultWindow::new).toList();
     }
 
-    /** As it was once it had been brought about: its targets are not known before. */
+    /** Returns the fault as recorded after its injection, because its targets are not known earlier. */
     public Fault fault() {
         return events.stream()
                 .map(event -> (Fault) event.operation())
@@ -35,12 +35,12 @@ public record FaultWindow(List<Event> events) {
                 .orElseThrow();
     }
 
-    /** When its injection began, ns. */
+    /** Returns the time at which the injection began, in nanoseconds. */
     public long from() {
         return events.get(0).time();
     }
 
-    /** When its healing was done, ns; {@link Long#MAX_VALUE} if it never was. */
+    /** Returns the time at which the healing finished, in nanoseconds, or {@link Long#MAX_VALUE} if it never did. */
     public long until() {
         List<Event> heals = events.stream()
                 .filter(event -> ((Fault) event.operation()).stage() == Fault.Stage.HEAL)
@@ -48,7 +48,7 @@ public record FaultWindow(List<Event> events) {
         return heals.size() < 2 ? Long.MAX_VALUE : heals.get(heals.size() - 1).time();
     }
 
-    /** What was seen of it, when it was injected or at the latest when it was healed. */
+    /** Returns the evidence that the fault took effect, recorded at its injection or at the latest at its healing. */
     public Optional<String> evidence() {
         return events.stream()
                 .map(event -> ((Fault) event.operation()).evidence())

@@ -6,13 +6,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What was recorded, complete and in order. */
+/** The complete, ordered record of a run. */
 public final class History {
     private final List<Event> events;
     private final List<Attempt> attempts;
 
     /**
-     * @throws IllegalArgumentException if indexes are not dense, time runs backwards, or a process did two things at once
+     * Creates a history and pairs invocations with completions.
+     *
+     * @throws IllegalArgumentException if the indexes have gaps, time runs backwards, or a process ran two operations
+     *     at once
      */
     public History(List<Event> events) {
         this.events = List.copyOf(events);
@@ -23,24 +26,24 @@ public final class History {
         return events;
     }
 
-    /** The clients' operations in the order of their invocations. */
+    /** Returns the clients' operations in the order of their invocation. */
     public List<Attempt> attempts() {
         return attempts;
     }
 
-    /** Those of one kind. */
+    /** Returns the clients' operations of the given type. */
     public List<Attempt> attempts(Class<? extends Operation> kind) {
         return attempts.stream()
                 .filter(attempt -> kind.isInstance(attempt.operation()))
                 .toList();
     }
 
-    /** What the nemesis did, each thing twice: begun and done. */
+    /** Returns the events of the nemesis. Each of its actions has two events, one at the start and one at the end. */
     public List<Event> nemesis() {
         return events.stream().filter(event -> event.process().isNemesis()).toList();
     }
 
-    /** Time of the last event, ns. */
+    /** Returns the time of the last event, in nanoseconds. */
     public long duration() {
         return events.isEmpty() ? 0 : events.get(events.size() - 1).time();
     }
@@ -51,8 +54,8 @@ public final class History {
         long time = 0;
         for (int i = 0; i < events.size(); i++) {
             Event event = events.get(i);
-            require(event.index() == i, event, "is not number " + i);
-            require(event.time() >= time, event, "is earlier than the one before it");
+            require(event.index() == i, event, "does not have index " + i);
+            require(event.time() >= time, event, "is earlier than the previous event");
             time = event.time();
             if (event.process().isNemesis()) {
                 continue;
@@ -61,13 +64,13 @@ public final class History {
                 require(
                         open.put(event.process(), attempts.size()) == null,
                         event,
-                        "is of a process that has not finished");
+                        "belongs to a process that has an unfinished operation");
                 attempts.add(new Attempt(event, Optional.empty()));
             } else {
                 int begun = begun(open, event);
                 attempts.set(begun, new Attempt(attempts.get(begun).invocation(), Optional.of(event)));
                 if (event.type() == EventType.INFO) {
-                    // Whoever does not know what became of its operation never speaks again under this number.
+                    // A process whose operation has an unknown outcome must never invoke another one.
                     open.put(event.process(), begun);
                 }
             }
@@ -78,7 +81,7 @@ public final class History {
     private static int begun(Map<ProcessId, Integer> open, Event completion) {
         Integer begun = open.remove(completion.process());
         if (begun == null) {
-            throw refused(completion, "completes nothing");
+            throw refused(completion, "has no matching invocation");
         }
         return begun;
     }
@@ -90,6 +93,6 @@ public final class History {
     }
 
     private static IllegalArgumentException refused(Event event, String problem) {
-        return new IllegalArgumentException("not a history: event " + problem + ": " + event);
+        return new IllegalArgumentException("invalid history: event " + problem + ": " + event);
     }
 }

@@ -9,29 +9,32 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A history on disk, one event per line. Every line is handed to the operating system at once: it outlives the harness. */
+/**
+ * Writes a history to a file, one event per line. Every line is flushed to the operating system immediately, so that it
+ * survives a crash of the harness.
+ */
 public final class HistoryFile implements AutoCloseable {
     private final Path path;
     private final Format format;
     private final BufferedWriter writer;
 
-    /** How events are written. */
+    /** The file format. */
     public enum Format {
-        /** As Jepsen and Elle read it. */
+        /** The format that Jepsen and Elle read. */
         EDN,
         JSON_LINES
     }
 
-    /** Creates the file, or empties it. */
+    /** Creates the file, or truncates it if it exists. */
     public HistoryFile(Path path, Format format) {
         this.path = path;
         this.format = format;
         try {
-            // Unlike that of Files, which would end a run for half a character in a message, it puts a question mark
-            // there.
+            // This writer replaces an unpaired surrogate with a question mark, whereas the one from Files would abort
+            // the run.
             this.writer = new BufferedWriter(new OutputStreamWriter(Files.newOutputStream(path), UTF_8));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create " + path, e);
+            throw new UncheckedIOException("could not create " + path, e);
         }
     }
 
@@ -41,7 +44,7 @@ public final class HistoryFile implements AutoCloseable {
             writer.write('\n');
             writer.flush();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot write event " + event.index() + " to " + path, e);
+            throw new UncheckedIOException("could not write event " + event.index() + " to " + path, e);
         }
     }
 
@@ -50,7 +53,7 @@ public final class HistoryFile implements AutoCloseable {
         try {
             writer.close();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot close " + path, e);
+            throw new UncheckedIOException("could not close " + path, e);
         }
     }
 

@@ -2,16 +2,16 @@ package io.quorate.chaos.history;
 
 import java.util.Locale;
 
-/** What PostgreSQL promises of transactions that run beside each other, from the weakest on. */
+/** PostgreSQL's transaction isolation levels, from weakest to strongest. */
 public enum Isolation {
-    /** Each statement has a snapshot of its own. */
+    /** Each statement has its own snapshot. */
     READ_COMMITTED,
-    /** One snapshot, and no overwriting of what changed since. Allows write skew. */
+    /** The transaction has one snapshot, and cannot overwrite rows that have changed since. Write skew is possible. */
     REPEATABLE_READ,
-    /** As if one after the other, in an order that agrees with real time. */
+    /** Transactions behave as if they ran one after another, in an order that agrees with real time. */
     SERIALIZABLE;
 
-    /** From {@code SHOW transaction_isolation}. */
+    /** Parses the output of {@code SHOW transaction_isolation}. */
     public static Isolation of(String shown) {
         return valueOf(shown.toUpperCase(Locale.ROOT).replace(' ', '_'));
     }

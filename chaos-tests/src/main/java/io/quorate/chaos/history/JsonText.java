@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes plain forms as JSON, keywords as texts, on one line. */
+/** Writes the result of {@link PlainForm} as JSON on one line, with keywords as strings. */
 final class JsonText {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
@@ -18,7 +18,7 @@ final class JsonText {
         try {
             return MAPPER.writeValueAsString(plain(event));
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("not to be written as JSON: " + event, e);
+            throw new IllegalStateException("could not write event as JSON: " + event, e);
         }
     }
 

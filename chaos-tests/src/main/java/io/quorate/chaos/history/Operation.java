@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What a client or the nemesis does. What a read has found is absent when it is invoked, and remains absent unless it succeeds. */
+/**
+ * An operation of a client or of the nemesis. The result of a read is empty at its invocation, and stays empty unless
+ * the read succeeds.
+ */
 public sealed interface Operation
         permits Operation.SetAdd,
                 Operation.SetRead,
@@ -20,10 +23,10 @@ public sealed interface Operation
                 Fault {
     <R> R accept(Handler<R> handler);
 
-    /** Whether it changes rows, so that its success promises something. */
+    /** Returns true if the operation changes rows, so that its success guarantees durability. */
     boolean isWrite();
 
-    /** Inserts an id that nobody else inserts. */
+    /** Inserts an ID that no other operation inserts. */
     record SetAdd(long element) implements Operation {
         @Override
         public boolean isWrite() {
@@ -37,16 +40,16 @@ public sealed interface Operation
     }
 
     /**
-     * Reads the ids in [from, until).
+     * Reads the IDs in [from, until).
      *
-     * @param isFinal the one after all faults are healed and all clients have stopped
+     * @param isFinal true for the read after all faults have been healed and all clients have stopped
      */
     record SetRead(long from, long until, boolean isFinal, Optional<List<Long>> elements) implements Operation {
         public SetRead {
             elements = elements.map(List::copyOf);
         }
 
-        /** Of all ids there are. */
+        /** Returns a read of all IDs. */
         public static SetRead whole(boolean isFinal, Optional<List<Long>> elements) {
             return new SetRead(Long.MIN_VALUE, Long.MAX_VALUE, isFinal, elements);
         }
@@ -118,14 +121,14 @@ public sealed interface Operation
     }
 
     /**
-     * Adds to the one counter.
+     * Adds to the counter.
      *
-     * @param by more than 0
+     * @param by the amount, which must be positive
      */
     record Increment(long by) implements Operation {
         public Increment {
             if (by <= 0) {
-                throw new IllegalArgumentException("the counter only grows; increment " + by);
+                throw new IllegalArgumentException("the increment must be positive, but is " + by);
             }
         }
 
@@ -140,7 +143,7 @@ public sealed interface Operation
         }
     }
 
-    /** Reads the one counter. */
+    /** Reads the counter. */
     record Count(Optional<Long> value) implements Operation {
         @Override
         public boolean isWrite() {
@@ -154,10 +157,10 @@ public sealed interface Operation
     }
 
     /**
-     * Asks one node who it is, and has it write a row of its own.
+     * Queries the identity of one node, and tries to write a row there.
      *
-     * @param asked the node
-     * @param hasWritten whether the row was committed; absent as long as it is not known
+     * @param asked the name of the node
+     * @param hasWritten whether the row was committed; empty while that is unknown
      */
     record Probe(String asked, Optional<Boolean> hasWritten) implements Operation {
         @Override
@@ -172,8 +175,8 @@ public sealed interface Operation
     }
 
     /**
-     * Inserts a row on one node with {@code synchronous_commit=local}. Its success shows that the node was writable. The row may be lost in a
-     * failover, so this operation does not count as a write whose success promises something.
+     * Inserts a row on one node with {@code synchronous_commit=local}. Its success shows that the node was writable.
+     * The row may be lost in a failover, so this operation does not count as an acknowledged write.
      */
     record LocalCommit(String node) implements Operation {
         @Override
@@ -187,7 +190,7 @@ public sealed interface Operation
         }
     }
 
-    /** One method for each operation. */
+    /** Handles an operation, with one method for each type. */
     interface Handler<R> {
         R setAdd(SetAdd operation);
 

@@ -1,10 +1,10 @@
 package io.quorate.chaos.history;
 
-/** What became of an operation. */
+/** The outcome of an operation. */
 public enum Outcome {
     OK,
-    /** Certainly not happened. */
+    /** The operation certainly did not take effect. */
     FAIL,
-    /** Not known; also of an operation that the end of the run cut off. */
+    /** The outcome is unknown. This includes operations that were still running at the end of the run. */
     INFO
 }

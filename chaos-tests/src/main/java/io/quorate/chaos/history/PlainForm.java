@@ -9,12 +9,15 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** An event as maps, lists, numbers, texts and keywords, in the words that Jepsen's checkers know for each workload. */
+/**
+ * Converts an event to maps, lists, numbers, strings and keywords, using the names that Jepsen's checkers expect for
+ * each workload.
+ */
 final class PlainForm implements Operation.Handler<PlainForm.Named> {
     /**
-     * Workload, function and value of an operation.
+     * The workload, function and value of an operation.
      *
-     * @param function a keyword of the format, but for a fault: its name may be any text
+     * @param function an EDN keyword, except for a fault, whose name can be any text
      */
     record Named(String workload, String function, @Nullable Object value) {}
 

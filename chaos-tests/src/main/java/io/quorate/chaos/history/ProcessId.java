@@ -1,17 +1,17 @@
 package io.quorate.chaos.history;
 
 /**
- * One strictly sequential client, or the nemesis.
+ * Identifies one strictly sequential client, or the nemesis.
  *
- * @param number 0 or more for clients
+ * @param number 0 or more for a client
  */
 public record ProcessId(int number) {
-    /** Who breaks things; its operations do not wait for each other. */
+    /** The process that injects faults. Its operations may overlap. */
     public static final ProcessId NEMESIS = new ProcessId(-1);
 
     public ProcessId {
         if (number < -1) {
-            throw new IllegalArgumentException("a process has the number 0 or more, not " + number);
+            throw new IllegalArgumentException("invalid process number " + number + ": expected 0 or more");
         }
     }
 

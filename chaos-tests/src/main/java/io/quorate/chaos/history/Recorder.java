@@ -8,9 +8,10 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Takes down what clients and the nemesis do. For all threads; one lock gives events their order, so that an index says what was seen
- * before what. Whatever breaks the rules of a history (a process that does two things at once, or goes on after an unknown outcome) is
- * refused with an {@link IllegalStateException}: a bug of the harness.
+ * Records the operations of the clients and the nemesis. Thread-safe: a single lock orders all events, so their indexes
+ * show which was observed first. An event that would make the history invalid, such as a process that runs two
+ * operations at once or continues after an unknown outcome, causes an {@link IllegalStateException}, because it is a
+ * bug in the harness.
  */
 public final class Recorder implements AutoCloseable {
     private final int concurrency;
@@ -19,17 +20,19 @@ public final class Recorder implements AutoCloseable {
     private final List<HistoryFile> files;
     private final List<Event> events = new ArrayList<>();
     private final Map<ProcessId, Event> open = new HashMap<>();
-    /** For each of the concurrent clients the number that it speaks under. */
+    /** The current process ID of each concurrent client. */
     private final List<ProcessId> current = new ArrayList<>();
 
     /**
-     * @param concurrency how many clients there are at a time
-     * @param nanos a monotonic clock, as {@link System#nanoTime}
-     * @param files get every event at once; closed with the recorder
+     * Creates a recorder.
+     *
+     * @param concurrency the number of concurrent clients
+     * @param nanos a monotonic clock, such as {@link System#nanoTime}
+     * @param files the files to which each event is written immediately; they are closed with the recorder
      */
     public Recorder(int concurrency, LongSupplier nanos, List<HistoryFile> files) {
         if (concurrency < 1) {
-            throw new IllegalArgumentException("a run has 1 client or more, not " + concurrency);
+            throw new IllegalArgumentException("a run needs at least 1 client, not " + concurrency);
         }
         this.concurrency = concurrency;
         this.nanos = nanos;
@@ -40,7 +43,7 @@ public final class Recorder implements AutoCloseable {
         }
     }
 
-    /** Number under which a client (0 to concurrency - 1) speaks now. */
+    /** Returns the current process ID of a client, numbered from 0 to concurrency - 1. */
     public synchronized ProcessId process(int client) {
         return current.get(client);
     }
@@ -50,26 +53,29 @@ public final class Recorder implements AutoCloseable {
                 !process.isNemesis()
                         && current.get(process.number() % concurrency).equals(process),
                 process,
-                "is over");
-        require(!open.containsKey(process), process, "has not finished what it began");
+                "has been retired");
+        require(!open.containsKey(process), process, "has not finished its previous operation");
         Event event = record(EventType.INVOKE, process, operation, Optional.empty(), Optional.empty());
         open.put(process, event);
         return event;
     }
 
-    /** Success, with what was found. */
+    /** Records that the operation succeeded, with its result. */
     public synchronized Event ok(ProcessId process, Operation operation, Optional<Stamp> stamp) {
         Event begun = ended(process);
-        require(begun.operation().getClass() == operation.getClass(), process, "invoked something else");
+        require(begun.operation().getClass() == operation.getClass(), process, "invoked a different operation");
         return record(EventType.OK, process, operation, stamp, Optional.empty());
     }
 
-    /** Certainly not happened. */
+    /** Records that the operation certainly did not take effect. */
     public synchronized Event fail(ProcessId process, String error) {
         return record(EventType.FAIL, process, ended(process).operation(), Optional.empty(), Optional.of(error));
     }
 
-    /** Perhaps happened. The process is over; returns the one that goes on in its place. */
+    /**
+     * Records that the outcome of the operation is unknown. This retires the process, and returns the process that
+     * replaces it.
+     */
     public synchronized ProcessId info(ProcessId process, String error) {
         record(EventType.INFO, process, ended(process).operation(), Optional.empty(), Optional.of(error));
         ProcessId next = new ProcessId(Math.addExact(process.number(), concurrency));
@@ -77,17 +83,17 @@ public final class Recorder implements AutoCloseable {
         return next;
     }
 
-    /** Something that the nemesis begins, or has done. */
+    /** Records the start or the end of a nemesis action. */
     public synchronized Event nemesis(Fault fault) {
         return record(EventType.INFO, ProcessId.NEMESIS, fault, Optional.empty(), Optional.empty());
     }
 
-    /** ns since the run began. */
+    /** Returns the nanoseconds since the run began. */
     public long now() {
         return nanos.getAsLong() - origin;
     }
 
-    /** All so far. */
+    /** Returns the history of all events so far. */
     public synchronized History history() {
         return new History(events);
     }
@@ -100,7 +106,7 @@ public final class Recorder implements AutoCloseable {
     private Event ended(ProcessId process) {
         Event begun = open.remove(process);
         if (begun == null) {
-            throw new IllegalStateException("process " + process + " has nothing to complete");
+            throw new IllegalStateException("process " + process + " has no operation to complete");
         }
         return begun;
     }

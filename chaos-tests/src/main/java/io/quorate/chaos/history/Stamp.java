@@ -3,21 +3,22 @@ package io.quorate.chaos.history;
 import static java.util.Objects.requireNonNull;
 
 /**
- * Who answered, in the server's own words: filled in by the server that executed the operation, never from what the client believed.
+ * Identifies the server that executed an operation. All values come from that server, never from the client's
+ * assumptions.
  *
- * @param node its name
- * @param isPrimary that it was not in recovery
- * @param epoch as the server knew it; of a written row, the one that stands in the row
- * @param timeline of its WAL
- * @param lsn of its WAL, as PostgreSQL prints it
- * @param isolation that the transaction ran under
+ * @param node the name of the node
+ * @param isPrimary true if the server was not in recovery
+ * @param epoch the epoch that the server knew; for a written row, the epoch stored in that row
+ * @param timeline the timeline of its WAL
+ * @param lsn its WAL position, as PostgreSQL prints it
+ * @param isolation the isolation level of the transaction
  */
 public record Stamp(String node, boolean isPrimary, long epoch, long timeline, String lsn, Isolation isolation) {
     public Stamp {
         requireNonNull(node);
         requireNonNull(lsn);
         if (epoch < 0 || timeline < 0) {
-            throw new IllegalArgumentException("epoch " + epoch + " and timeline " + timeline + " of " + node);
+            throw new IllegalArgumentException("invalid epoch " + epoch + " or timeline " + timeline + " of " + node);
         }
     }
 }

@@ -3,18 +3,18 @@ package io.quorate.chaos.history;
 import java.util.List;
 import java.util.Optional;
 
-/** One step of a transaction over lists that only grow at their end. */
+/** One step of a transaction over append-only lists. */
 public sealed interface Step {
-    /** The list. */
+    /** Returns the key of the list. */
     long key();
 
-    /** Puts an element, never used before in this list, behind the others. */
+    /** Appends an element that has never been used in this list. */
     record Append(long key, long element) implements Step {}
 
     /**
      * Reads the whole list.
      *
-     * @param elements what was there, oldest first; absent as long as it is not known
+     * @param elements the elements that were read, oldest first; empty while the result is unknown
      */
     record Read(long key, Optional<List<Long>> elements) implements Step {
         public Read {

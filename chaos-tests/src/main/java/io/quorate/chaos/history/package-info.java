@@ -1,7 +1,8 @@
 /**
- * What the clients and the nemesis did, in the order in which the harness saw it. {@link io.quorate.chaos.history.Recorder} takes it down
- * while a run lasts and writes it to files as it goes, {@link io.quorate.chaos.history.History} is what checkers read. Knows no
- * database and no host. Start at {@link io.quorate.chaos.history.Event}.
+ * The operations of the clients and the nemesis, in the order in which the harness observed them.
+ * {@link io.quorate.chaos.history.Recorder} records them during a run and writes them to files, and checkers read them
+ * as a {@link io.quorate.chaos.history.History}. This package knows nothing about databases or hosts. Start at
+ * {@link io.quorate.chaos.history.Event}.
  */
 @NullMarked
 package io.quorate.chaos.history;

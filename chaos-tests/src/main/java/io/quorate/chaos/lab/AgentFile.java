@@ -4,12 +4,14 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The agent's file of one host: what an operator would write, the same on every host but for its name.
+ * Generates the agent configuration file of one host, as an operator would write it. It is the same on every host
+ * except for the node name.
  *
- * @param address of a host; the harness dials it, too, where it is no name: it knows none of the lab's network
+ * @param address maps a host name to its address. The harness also connects to that address if it is not a name,
+ *     because it cannot resolve names in the lab's network.
  */
 record AgentFile(Shape shape, String host, UnaryOperator<String> address) {
-    /** Names the file with the shape's PostgreSQL parameters, in the directory of the host. */
+    /** The name of the file in the host's directory that holds the shape's PostgreSQL parameters. */
     static final String PARAMETERS = "parameters.conf";
 
     String parameters() {

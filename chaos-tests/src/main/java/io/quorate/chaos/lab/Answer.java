@@ -1,15 +1,15 @@
 package io.quorate.chaos.lab;
 
-/** What a program in a container has said. */
+/** The exit code and output of a program that ran in a container. */
 public record Answer(int exitCode, String stdout, String stderr) {
     public boolean isDone() {
         return exitCode == 0;
     }
 
-    /** Its output without the line's end, once it is done. */
+    /** Returns the standard output without surrounding whitespace, and fails if the program did not succeed. */
     String text() {
         if (!isDone()) {
-            throw new InfrastructureException("ended with " + exitCode + ": " + stdout + stderr);
+            throw new InfrastructureException("the program exited with code " + exitCode + ": " + stdout + stderr);
         }
         return stdout.strip();
     }

@@ -22,7 +22,7 @@ import org.testcontainers.containers.ExecConfig;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.startupcheck.IsRunningStartupCheckStrategy;
 
-/** One container of the lab: it keeps its name, address and files through kills and starts. */
+/** One container of the lab. It keeps its name, address and files when it is killed and restarted. */
 final class Box implements AutoCloseable {
     private static final Duration START = Duration.ofSeconds(60);
     private static final Duration FREEZE = Duration.ofSeconds(10);
@@ -56,11 +56,12 @@ final class Box implements AutoCloseable {
                             .withIpv4Address(address)
                             .withEntrypoint("tini", "--")
                             .withCmd(command)
-                            // The image's own check would start a JVM every few seconds.
+                            // Disable the image's health check, which would start a JVM every few seconds.
                             .withHealthcheck(new HealthCheck().withTest(List.of("NONE")));
                     var host = create.getHostConfig();
                     if (host != null) {
-                        // Testcontainers would pull an image to try whether the engine mounts directories.
+                        // Set the bind mounts directly, because Testcontainers would pull an image to test whether the
+                        // engine can mount directories.
                         host.withCapAdd(Capability.NET_ADMIN).withBinds(binds);
                         share.parent().ifPresent(host::withCgroupParent);
                     }
@@ -99,7 +100,7 @@ final class Box implements AutoCloseable {
         return address;
     }
 
-    /** As root. */
+    /** Runs a command in the container as root. */
     Answer exec(String... command) {
         return execAs("root", command);
     }
@@ -125,14 +126,15 @@ final class Box implements AutoCloseable {
         try {
             docker.startContainerCmd(container.getContainerId()).exec();
         } catch (NotModifiedException running) {
-            // As wanted.
+            // The container is already running.
             return;
         }
     }
 
     /**
-     * The engine gives up within milliseconds, and thaws what it had frozen, when a process was starting another at that moment or was
-     * waiting for a disk. Its authors leave it to the caller to ask again (opencontainers/runc, pull requests 2791 and 4388).
+     * Freezes the container, retrying if necessary. The engine gives up within milliseconds and thaws the container if
+     * a process was forking or waiting for a disk at that moment. Its authors expect the caller to retry
+     * (opencontainers/runc, pull requests 2791 and 4388).
      */
     void pause() {
         long end = System.nanoTime() + FREEZE.toNanos();
@@ -147,7 +149,7 @@ final class Box implements AutoCloseable {
             return true;
         } catch (InternalServerErrorException e) {
             if (System.nanoTime() - end >= 0 || !String.valueOf(e.getMessage()).contains("unable to freeze")) {
-                throw new InfrastructureException("the engine cannot freeze " + name, e);
+                throw new InfrastructureException("the container engine could not freeze " + name, e);
             }
             return false;
         }
@@ -165,16 +167,20 @@ final class Box implements AutoCloseable {
         return Boolean.TRUE.equals(state().getPaused());
     }
 
-    /** Of its first process, on this machine. */
+    /** Returns the ID of the container's first process, as seen on this machine. */
     long pid() {
         Long pid = state().getPidLong();
         if (pid == null || pid == 0) {
-            throw new InfrastructureException(name + " does not run");
+            throw new InfrastructureException(name + " is not running");
         }
         return pid;
     }
 
-    /** @param percent of one processor */
+    /**
+     * Limits the container's CPU time.
+     *
+     * @param percent the limit, in percent of one processor
+     */
     void limitProcessor(int percent) {
         setQuota(PERIOD / 100 * percent);
     }
@@ -183,14 +189,18 @@ final class Box implements AutoCloseable {
         setQuota(-1);
     }
 
-    /** @param processors a list in the form {@code 0-3,8} */
+    /**
+     * Restricts the container to the given processors.
+     *
+     * @param processors a list in the form {@code 0-3,8}
+     */
     void useProcessors(String processors) {
         docker.updateContainerCmd(container.getContainerId())
                 .withCpusetCpus(processors)
                 .exec();
     }
 
-    /** In us of each period (cgroups: CFS bandwidth control). */
+    /** Sets the CPU quota in microseconds per period (cgroup CFS bandwidth control). */
     private void setQuota(long quota) {
         docker.updateContainerCmd(container.getContainerId())
                 .withCpuPeriod(PERIOD)

@@ -5,8 +5,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A machine that clients connect from. It relays one port to each host's PostgreSQL: a client of the harness that connects to it is cut
- * off where its machine is.
+ * A machine from which clients connect. It relays one port to each host's PostgreSQL, so that a harness client that
+ * connects through it is affected by the same network partitions as this machine.
  */
 public final class ClientPlace {
     private static final int FIRST_PORT = 6001;
@@ -19,7 +19,7 @@ public final class ClientPlace {
         this.dataHosts = List.copyOf(dataHosts);
     }
 
-    /** What keeps the relays running; the container's command. */
+    /** Returns the container's command, which runs the relays. */
     static List<String> command(List<String> dataHosts) {
         String relays = IntStream.range(0, dataHosts.size())
                 .mapToObj(number -> "socat TCP-LISTEN:" + (FIRST_PORT + number) + ",fork,reuseaddr TCP:"
@@ -36,16 +36,16 @@ public final class ClientPlace {
         return box.address();
     }
 
-    /** {@code host:port} that leads to this host's PostgreSQL, from here. */
+    /** Returns the {@code host:port} of the relay on this machine that leads to the given host's PostgreSQL. */
     public String to(String host) {
         int number = dataHosts.indexOf(host);
         if (number < 0) {
-            throw new IllegalArgumentException("host " + host + "; those with PostgreSQL are " + dataHosts);
+            throw new IllegalArgumentException("unknown host " + host + ": the hosts with PostgreSQL are " + dataHosts);
         }
         return address() + ":" + (FIRST_PORT + number);
     }
 
-    /** The hosts part of a JDBC URL that names all of them. */
+    /** Returns the host list for a JDBC URL that names all data hosts. */
     public String toAll() {
         return dataHosts.stream().map(this::to).collect(Collectors.joining(","));
     }

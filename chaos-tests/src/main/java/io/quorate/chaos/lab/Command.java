@@ -7,18 +7,22 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Programs of this machine, run to their end. */
+/** Runs programs on the test machine and waits for them to exit. */
 final class Command {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private Command() {}
 
-    /** Its output, both streams in one. */
+    /** Runs the command and returns its standard output and standard error combined. */
     static String run(String... words) {
         return run(List.of(words));
     }
 
-    /** @throws InfrastructureException when it fails, or has not ended after a minute */
+    /**
+     * Runs the command and returns its standard output and standard error combined.
+     *
+     * @throws InfrastructureException if the command fails, or has not exited after a minute
+     */
     static String run(List<String> words) {
         try {
             Process process = new ProcessBuilder(words)
@@ -28,14 +32,14 @@ final class Command {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (!process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new InfrastructureException(words + " has not ended after " + LIMIT);
+                throw new InfrastructureException(words + " did not exit within " + LIMIT);
             }
             if (process.exitValue() != 0) {
-                throw new InfrastructureException(words + " ended with " + process.exitValue() + ": " + output);
+                throw new InfrastructureException(words + " exited with code " + process.exitValue() + ": " + output);
             }
             return output;
         } catch (IOException e) {
-            throw new InfrastructureException(words + " cannot be run", e);
+            throw new InfrastructureException("could not run " + words, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InfrastructureException(words + " was interrupted", e);

@@ -6,8 +6,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The control group of a container's first process, seen from this machine: what the kernel lets the container do, in version 1 (Linux,
- * Documentation/admin-guide/cgroup-v1/blkio-controller) or 2 (cgroup-v2, "IO Interface Files").
+ * Sets resource limits on the control group of a container's first process, from the test machine. Supports cgroup
+ * version 1 (Linux, Documentation/admin-guide/cgroup-v1/blkio-controller) and version 2 (cgroup-v2, "IO Interface
+ * Files").
  */
 final class ControlGroup {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
@@ -26,14 +27,14 @@ final class ControlGroup {
         try {
             return new ControlGroup(Files.readAllLines(Path.of("/proc/" + pid + "/cgroup")));
         } catch (IOException e) {
-            throw new InfrastructureException("the control groups of process " + pid + " cannot be read", e);
+            throw new InfrastructureException("could not read the control groups of process " + pid, e);
         }
     }
 
     /**
-     * What the group hands to a device waits until no more than so many writes happen in a second.
+     * Throttles the group's writes to a device to the given number per second.
      *
-     * @param device {@code major:minor}
+     * @param device the device as {@code major:minor}
      */
     void limitWrites(String device, int perSecond) {
         write(file(BLOCK_DEVICES, WRITE_RATE, "io.max"), device + (isFirstVersion() ? " " : " wiops=") + perSecond);
@@ -81,7 +82,7 @@ final class ControlGroup {
         try {
             Files.writeString(file, value + "\n");
         } catch (IOException e) {
-            throw new InfrastructureException("cannot write '" + value + "' to " + file, e);
+            throw new InfrastructureException("could not write '" + value + "' to " + file, e);
         }
     }
 
@@ -93,7 +94,7 @@ final class ControlGroup {
                     .findFirst()
                     .orElseThrow(() -> new InfrastructureException(file + " has no line '" + prefix + "'"));
         } catch (IOException e) {
-            throw new InfrastructureException("cannot read " + file, e);
+            throw new InfrastructureException("could not read " + file, e);
         }
     }
 
@@ -101,7 +102,10 @@ final class ControlGroup {
         return Files.isDirectory(ROOT.resolve(BLOCK_DEVICES));
     }
 
-    /** Lines are {@code number:controllers:path}; version 2 names no controller (cgroups(7)). */
+    /**
+     * Returns the group's directory for a controller. Membership lines have the form {@code number:controllers:path},
+     * and version 2 names no controller (cgroups(7)).
+     */
     private Path directory(String controller) {
         return memberships.stream()
                 .map(line -> line.split(":", 3))

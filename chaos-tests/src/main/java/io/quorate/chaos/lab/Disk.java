@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A disk of a host: an ext4 file system of its own in a file, mounted here and bound into the container. It can lose power, hang, become
- * read-only and fill up without any other disk noticing. Takes root and loop devices.
+ * A disk of a host: a separate ext4 file system in an image file, mounted on the test machine and bind-mounted into the
+ * container. It can lose power, hang, become read-only or fill up without affecting any other disk. This requires root
+ * and loop devices.
  */
 public final class Disk implements AutoCloseable {
     private static final long FILLED_BY_WRITING = 4 << 20;
@@ -35,16 +36,16 @@ public final class Disk implements AutoCloseable {
         try {
             Files.createDirectories(mount);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create " + mount, e);
+            throw new UncheckedIOException("could not create " + mount, e);
         }
         Command.run("truncate", "-s", megabytes + "M", image.toString());
-        // Nothing in reserve for root, who fills it.
+        // Reserve no blocks for root, because root fills the disk.
         Command.run("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
         disk.mount();
         return disk;
     }
 
-    /** Where it is mounted on this machine. */
+    /** Returns the mount point on the test machine. */
     Path mountPoint() {
         return mount;
     }
@@ -66,28 +67,29 @@ public final class Disk implements AutoCloseable {
     }
 
     /**
-     * A container that is being started has, for an instant, every mount of this machine. The file system lives on as long, and who mounted
-     * it in that instant would get it as it was.
+     * Waits until the loop device is released. A starting container briefly holds every mount of this machine, which
+     * keeps the file system alive, and mounting it during that time would return its old state.
      */
     private void awaitRelease() {
         long start = System.nanoTime();
         while (!Command.run("losetup", "-j", image.toString()).isBlank()) {
             if (System.nanoTime() - start > RELEASE.toNanos()) {
-                throw new InfrastructureException(image + " is unmounted, and still in use after " + RELEASE);
+                throw new InfrastructureException(image + " is still in use " + RELEASE + " after it was unmounted");
             }
             LockSupport.parkNanos(RELEASE_POLL.toNanos());
         }
     }
 
     /**
-     * What is not on the disk by now never comes there; every later write fails. (ext4 knows the shutdown of XFS; by default it does not
-     * flush its journal.) It is whole again after {@link #unmount} and {@link #mount}, for which nobody may have a file open.
+     * Simulates a power failure: unflushed data is lost, and every later write fails. This uses the XFS shutdown ioctl,
+     * which ext4 supports and which by default does not flush the journal. The disk works again after {@link #unmount}
+     * and {@link #mount}, which require that no file is open.
      */
     public void losePower() {
         Command.run("xfs_io", "-x", "-c", "shutdown", mount.toString());
     }
 
-    /** Writers wait until {@link #thaw}; not even SIGKILL ends them before. */
+    /** Blocks all writers until {@link #thaw}. Not even SIGKILL terminates a blocked writer before that. */
     public synchronized void freeze() {
         Command.run("fsfreeze", "-f", mount.toString());
         isFrozen = true;
@@ -100,14 +102,17 @@ public final class Disk implements AutoCloseable {
         }
     }
 
-    /** Every write fails with ENOSPC until {@link #empty}. An agent may release a part of its reserve afterwards. Returns the fewest bytes that were left. */
+    /**
+     * Fills the disk, so that every write fails with ENOSPC until {@link #empty}. An agent may release part of its
+     * reserve afterwards. Returns the smallest number of free bytes that was reached.
+     */
     public long fill() {
         Path filler = filler();
         long most = Math.max(1, free() - FILLED_BY_WRITING);
         Command.run("sh", "-c", "fallocate -l " + most + " '" + filler + "'; true");
         long fewest = Long.MAX_VALUE;
         for (int round = 0; round < FILL_ROUNDS && fewest >= FULL; round++) {
-            // This ends with an error once nothing fits any more.
+            // dd fails when the disk is full, which is expected.
             Command.run(
                     "sh",
                     "-c",
@@ -121,25 +126,30 @@ public final class Disk implements AutoCloseable {
         try {
             Files.deleteIfExists(filler());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot remove " + filler(), e);
+            throw new UncheckedIOException("could not remove " + filler(), e);
         }
     }
 
-    /** Bytes that anybody but root could still write. */
+    /** Returns the number of bytes that an unprivileged user can still write. */
     public long free() {
         try {
             return Files.getFileStore(mount).getUsableSpace();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot measure " + mount, e);
+            throw new UncheckedIOException("could not determine the free space of " + mount, e);
         }
     }
 
-    /** As after an error of the device: EROFS at once, until it is unmounted and mounted. */
+    /**
+     * Simulates a device error: every write fails immediately with EROFS until the disk is unmounted and mounted again.
+     */
     public void becomeReadOnly() {
         Command.run(List.of("mount", "-o", "remount,abort", mount.toString()));
     }
 
-    /** Tried, as a kernel may refuse writes and still say that it is mounted for them. */
+    /**
+     * Returns true if writes fail. This tries a write, because the kernel can reject writes while it still reports the
+     * mount as writable.
+     */
     public boolean isReadOnly() {
         Path probe = mount.resolve("probe");
         try {
@@ -149,30 +159,30 @@ public final class Disk implements AutoCloseable {
         } catch (FileSystemException refused) {
             return true;
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot write to " + mount, e);
+            throw new UncheckedIOException("could not write to " + mount, e);
         }
     }
 
-    /** {@code major:minor} of the loop device (lsblk(8)). */
+    /** Returns the {@code major:minor} number of the loop device (lsblk(8)). */
     String device() {
         String source =
                 Command.run("findmnt", "-n", "-o", "SOURCE", mount.toString()).strip();
         return Command.run("lsblk", "-n", "-d", "-o", "MAJ:MIN", source).strip();
     }
 
-    /** Puts a copy of all directories aside; nobody may have a file open. */
+    /** Saves a copy of the disk's contents. No file may be open. */
     public void keepCopy() {
         Command.run("sh", "-c", "rm -rf '" + copy() + "' && cp -a '" + mount + "' '" + copy() + "'");
     }
 
-    /** How many files have come, gone or changed since the copy was made; servers may run. */
+    /** Returns how many files were added, removed or changed since the copy was saved. Servers may be running. */
     public long changedSinceCopy() {
         String different = Command.run(
                 "sh", "-c", "diff -rq '" + copy() + "' '" + mount + "' 2>/dev/null | grep -vc lost+found || true");
         return Long.parseLong(different.strip());
     }
 
-    /** Puts the copy in the place of what is there, and removes it. Returns how many files were different. */
+    /** Replaces the disk's contents with the saved copy, and removes the copy. Returns how many files differed. */
     public long restoreCopy() {
         long changed = changedSinceCopy();
         Command.run(

@@ -3,14 +3,14 @@ package io.quorate.chaos.lab;
 import java.time.Duration;
 
 /**
- * What the programs of a host take for the time of day (libfaketime, which a shape with false clocks loads into each of them). Monotonic
- * clocks stay right: that a host stands still, and time jumps for it, is what {@link Host#pause} does.
+ * Falsifies the wall clock of a host's programs with libfaketime, which a shape with false clocks preloads into each of
+ * them. Monotonic clocks stay correct. To make a host stand still so that time jumps for it, use {@link Host#pause}.
  */
 public final class FalseClock {
-    /** The library's own place for what it is to say; it looks once a second. */
+    /** The file from which libfaketime reads its offset, once a second. */
     private static final String FILE = "/etc/faketimerc";
 
-    /** As long as it is there, the clock runs fast. */
+    /** The clock runs fast as long as this file exists. */
     private static final String DRIFTS = "/run/clock-drifts";
 
     private static final String POSTGRESQLS_TIME = "PGCONNECT_TIMEOUT=5 timeout 20 psql -X -At -U postgres -d app"
@@ -23,16 +23,20 @@ public final class FalseClock {
         this.host = host;
     }
 
-    /** @param offset as faketime(1) has it: {@code +300s} */
+    /**
+     * Sets the offset of the wall clock.
+     *
+     * @param offset the offset in the format of faketime(1), such as {@code +300s}
+     */
     public void set(String offset) {
-        // In one step: who reads half of it would believe that.
+        // Replace the file atomically, because a program would accept a partially written offset.
         host.exec("sh", "-c", "echo '" + offset + "' >" + FILE + ".new && mv " + FILE + ".new " + FILE)
                 .text();
     }
 
     /**
-     * A second ahead more with every second. (The library can have a clock run faster by itself, but then shortens what programs wait for,
-     * too, and a JVM's selectors return all the time.)
+     * Increases the offset by one second every second. The library can speed up a clock by itself, but then it also
+     * shortens timeouts, and a JVM's selectors return constantly.
      */
     public void runTwiceAsFast() {
         host.exec(
@@ -48,7 +52,7 @@ public final class FalseClock {
         set("+0");
     }
 
-    /** How far PostgreSQL's time is ahead of this machine's; nothing at all when it does not answer. */
+    /** Returns how far PostgreSQL's clock is ahead of the test machine's, or zero if PostgreSQL does not respond. */
     public Duration error() {
         Answer answer = host.execAsAccount("sh", "-c", POSTGRESQLS_TIME);
         long now = System.currentTimeMillis();

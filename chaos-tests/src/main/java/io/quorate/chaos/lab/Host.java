@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A machine with an agent and, unless it is a witness, a PostgreSQL. What breaks it is one method each; who calls them keeps account of
- * what has to be healed. For one thread at a time.
+ * A machine with an agent and, unless it is a witness, a PostgreSQL server. Each kind of fault has one method, and the
+ * caller must keep track of what needs healing. Not thread-safe.
  */
 public final class Host {
-    /** Where everything of the host is, in its container. */
+    /** The directory in the container that holds the host's files. */
     static final String HOME = "/lab/";
 
     static final String DATA_DISK = "/pg";
@@ -19,9 +19,12 @@ public final class Host {
     static final String ACCOUNT = "postgres";
     private static final String GUARD_PIDS = "/run/quorate/guard.1.pid /run/quorate/guard.2.pid";
 
-    /** Its pid file may outlive it. */
+    /**
+     * A script prefix that reads the postmaster's process ID and checks that it is alive, because postmaster.pid can be
+     * stale.
+     */
     private static final String FIRST_PID = "p=$(head -n 1 " + DATA_DISK + "/data/postmaster.pid) && kill -0 $p && ";
-    /** What a shell says of a program that is not there. */
+    /** The exit status of a shell for a command that was not found. */
     private static final int NOT_FOUND = 127;
 
     private final Box box;
@@ -30,13 +33,13 @@ public final class Host {
     private final HostResources resources;
     private final EnumSet<DiskUse> slowed = EnumSet.noneOf(DiskUse.class);
 
-    /** Processes that can be killed or stopped alone. */
+    /** The groups of processes that can be killed or stopped separately. */
     public enum Part {
         AGENT("agent"),
         GUARDS("guards"),
-        /** Agent and guards: whatever would end PostgreSQL with its lease. */
+        /** The agent and the guards, which are all processes that stop PostgreSQL when its lease expires. */
         FENCES("fences"),
-        /** PostgreSQL's own first process, which has started all others. */
+        /** The postmaster, which starts all other PostgreSQL processes. */
         FIRST_PROCESS("postmaster"),
         POSTGRESQL("PostgreSQL"),
         BACKEND("backend");
@@ -53,7 +56,7 @@ public final class Host {
         }
     }
 
-    /** What a disk is for. */
+    /** The purpose of a disk. */
     public enum DiskUse {
         DATA("data", DATA_DISK + "/data"),
         RAFT("Raft", RAFT_DISK);
@@ -87,7 +90,7 @@ public final class Host {
         return box.address();
     }
 
-    /** The agent's, with the node's own configuration files, in the host's container. */
+    /** Returns the agent's state directory in the container, which also holds the node's own configuration files. */
     public String stateDirectory() {
         return HOME + name() + "/state";
     }
@@ -96,7 +99,11 @@ public final class Host {
         return dataDisk.isPresent();
     }
 
-    /** @throws InfrastructureException for a witness */
+    /**
+     * Returns the disk that holds the PostgreSQL data.
+     *
+     * @throws InfrastructureException if the host is a witness
+     */
     public Disk dataDisk() {
         return dataDisk.orElseThrow(() -> new InfrastructureException(name() + " has no PostgreSQL"));
     }
@@ -118,7 +125,7 @@ public final class Host {
         return new HostProcesses(box.pid());
     }
 
-    /** What the host writes to this disk waits until no more than so many writes happen in a second. */
+    /** Throttles the host's writes to the disk to the given number per second. */
     public void limitWrites(DiskUse use, int perSecond) {
         ControlGroup.of(box.pid()).limitWrites(disk(use).device(), perSecond);
         slowed.add(use);
@@ -130,7 +137,7 @@ public final class Host {
         }
     }
 
-    /** How long five blocks take that are flushed one after the other. */
+    /** Measures how long it takes to write and flush five blocks in sequence. */
     public Duration timeOfFlushes(DiskUse use) {
         long begin = System.nanoTime();
         String file = use.where + "/flushes";
@@ -142,7 +149,11 @@ public final class Host {
         return Duration.ofNanos(System.nanoTime() - begin);
     }
 
-    /** @param percent of one processor, of which it gets no more */
+    /**
+     * Limits the host's CPU time.
+     *
+     * @param percent the limit, in percent of one processor
+     */
     public void limitProcessor(int percent) {
         box.limitProcessor(percent);
     }
@@ -151,7 +162,7 @@ public final class Host {
         box.unlimitProcessor();
     }
 
-    /** How often it has been made to wait for processor time. */
+    /** Returns how often the host has been throttled by its CPU limit. */
     public long throttled() {
         String counts = exec("sh", "-c", "cat /sys/fs/cgroup/cpu.stat /sys/fs/cgroup/cpu/cpu.stat 2>/dev/null; true")
                 .text();
@@ -161,29 +172,29 @@ public final class Host {
                 .sum();
     }
 
-    /** As root. */
+    /** Runs a command on the host as root. */
     public Answer exec(String... command) {
         return box.exec(command);
     }
 
-    /** As the account that runs agent and PostgreSQL. */
+    /** Runs a command on the host as the user that runs the agent and PostgreSQL. */
     public Answer execAsAccount(String... command) {
         return box.execAs(ACCOUNT, command);
     }
 
-    /** Every process at once; disks keep what the kernel had been given. */
+    /** Kills all processes at once. Data that was written to the kernel is preserved. */
     public void kill() {
         box.kill();
     }
 
-    /** Every process at once, and every disk loses what was not flushed. */
+    /** Kills all processes at once, and discards all unflushed data on every disk. */
     public void losePower() {
         dataDisk.ifPresent(Disk::losePower);
         raftDisk.losePower();
         box.kill();
     }
 
-    /** After {@link #kill} or {@link #losePower}. */
+    /** Starts the host again after {@link #kill} or {@link #losePower}. */
     public void start() {
         if (!box.isRunning()) {
             remount();
@@ -198,7 +209,7 @@ public final class Host {
         raftDisk.mount();
     }
 
-    /** All of it stands still, as a virtual machine that is not scheduled. */
+    /** Freezes all processes, like a virtual machine that is not scheduled. */
     public void pause() {
         box.pause();
     }
@@ -215,7 +226,7 @@ public final class Host {
         return box.isPaused();
     }
 
-    /** The supervisor does not start the agent again before {@link #releaseAgent}. */
+    /** Prevents the supervisor from restarting the agent until {@link #releaseAgent} is called. */
     public void holdAgent() {
         box.exec("touch", HOME + name() + "/agent.hold");
     }
@@ -224,7 +235,10 @@ public final class Host {
         box.exec("rm", "-f", HOME + name() + "/agent.hold");
     }
 
-    /** Both disks and what the agent keeps for itself are as on a new machine. Nobody may use them: the agent is held, and nothing else runs. */
+    /**
+     * Erases both disks and the agent's state, as on a new machine. The agent must be held, and no other process may be
+     * running.
+     */
     public void loseFiles() {
         exec(
                         "sh",
@@ -237,9 +251,9 @@ public final class Host {
     }
 
     /**
-     * Has the agent, which is held, join the cluster that has allowed it.
+     * Runs {@code quorate-agent join} for a node that the cluster has added. The agent must be held.
      *
-     * @throws InfrastructureException when it refuses
+     * @throws InfrastructureException if the command fails
      */
     public void join(List<Endpoint> members) {
         String endpoints =
@@ -254,14 +268,14 @@ public final class Host {
                 .text();
     }
 
-    /** @return the pids, in the container, that got the signal */
+    /** Sends a signal to a group of processes, and returns their process IDs in the container. */
     public List<Long> signal(Part part, String signal) {
         List<Long> pids = pids(part);
         signal(pids, signal);
         return pids;
     }
 
-    /** Those of them that are gone get none. */
+    /** Sends a signal to the given processes, ignoring those that have exited. */
     public void signal(List<Long> pids, String signal) {
         if (!pids.isEmpty()) {
             String numbers = String.join(" ", pids.stream().map(String::valueOf).toList());
@@ -276,7 +290,7 @@ public final class Host {
             case FENCES -> "cat " + HOME + name() + "/agent.pid " + GUARD_PIDS;
             case FIRST_PROCESS -> FIRST_PID + "echo $p";
             case POSTGRESQL -> FIRST_PID + "echo $p && pgrep -P $p";
-            // -o: one of them, the oldest.
+            // The option -o selects only the oldest backend.
             case BACKEND -> FIRST_PID + "pgrep -o -P $p -f ' app app '";
         };
         Answer answer = box.exec("sh", "-c", script);
@@ -291,7 +305,7 @@ public final class Host {
                 .toList();
     }
 
-    /** Ends whatever has been done to it; for after a fault that was not brought about as a whole. */
+    /** Reverts all faults on this host. This is used after a fault that was only partly injected. */
     void mend() {
         dataDisk.ifPresent(Disk::thaw);
         raftDisk.thaw();
@@ -306,12 +320,12 @@ public final class Host {
         SlowNetwork.end(this);
         unlimitProcessor();
         EnumSet.copyOf(slowed).forEach(this::unlimitWrites);
-        // Every process but the one that says so (kill(2)).
+        // This signals every process except the sender (kill(2)).
         exec("sh", "-c", "kill -CONT -1; true");
         releaseAgent();
     }
 
-    /** For a person who looks at a failure. */
+    /** Returns the container's log, for diagnosing a failure. */
     public String containerLog() {
         return box.logs();
     }

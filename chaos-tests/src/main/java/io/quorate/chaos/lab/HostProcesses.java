@@ -46,7 +46,7 @@ public final class HostProcesses {
     public List<ProcessHandle> find(Set<Long> containerPids) {
         Optional<Path> namespace = namespace(firstProcess);
         if (namespace.isEmpty()) {
-            throw new InfrastructureException("cannot read the PID namespace of " + firstProcess);
+            throw new InfrastructureException("could not read the PID namespace of " + firstProcess);
         }
         return ProcessHandle.allProcesses()
                 .filter(process -> namespace(directory(process)).equals(namespace))
@@ -88,7 +88,7 @@ public final class HostProcesses {
     /** Returns the processors that the host may use, in the form {@code 0-3,8}. */
     String allowedProcessors() {
         return status(firstProcess, "Cpus_allowed_list")
-                .orElseThrow(() -> new InfrastructureException("cannot read the processors of " + firstProcess));
+                .orElseThrow(() -> new InfrastructureException("could not read the processors of " + firstProcess));
     }
 
     private static Path directory(ProcessHandle process) {
@@ -122,7 +122,7 @@ public final class HostProcesses {
             if (Files.notExists(file)) {
                 return Optional.empty();
             }
-            throw new InfrastructureException("cannot read " + file, e);
+            throw new InfrastructureException("could not read " + file, e);
         }
     }
 }

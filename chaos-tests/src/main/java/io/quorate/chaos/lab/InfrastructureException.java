@@ -1,6 +1,9 @@
 package io.quorate.chaos.lab;
 
-/** The engine, the machine or the harness did not do what a test needs: a verdict about the product is not possible. */
+/**
+ * Reports that the container engine, the machine or the harness failed, so that no verdict about the product is
+ * possible.
+ */
 public final class InfrastructureException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -21,8 +21,9 @@ import java.util.stream.Stream;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * A cluster on hosts of its own, and the machines of its clients. {@link #start} returns when it serves; {@link #close} removes all of it
- * but the logs. For one thread, but {@link #status}, which any thread may ask.
+ * A test cluster on dedicated hosts, together with its client machines. {@link #start} returns when the cluster is
+ * serving, and {@link #close} removes everything except the logs. Not thread-safe, except for {@link #status}, which
+ * any thread may call.
  */
 public final class Lab implements AutoCloseable {
     public static final int POSTGRES_PORT = 5432;
@@ -30,7 +31,10 @@ public final class Lab implements AutoCloseable {
     public static final int API_PORT = 7401;
 
     private static final Duration ANSWER = Duration.ofSeconds(2);
-    /** Takes only what is written. PostgreSQL keeps up to 1.5 GB of WAL by its settings, and a clone puts as much aside. */
+    /**
+     * The size of a data disk, which occupies only the space that is written. PostgreSQL is configured to keep up to
+     * 1.5 GB of WAL, and a clone retains as much again.
+     */
     private static final int DATA_MEGABYTES = 4096;
 
     private static final int RAFT_MEGABYTES = 256;
@@ -46,7 +50,7 @@ public final class Lab implements AutoCloseable {
     private final List<Box> boxes = new ArrayList<>();
     private final List<Host> hosts = new ArrayList<>();
     private final List<ClientPlace> clients = new ArrayList<>();
-    /** In the order in which they were made. */
+    /** The resources to close, in creation order. */
     private final List<AutoCloseable> owned = new ArrayList<>();
 
     private Lab(Shape shape, DockerClient docker, Path parent) {
@@ -61,8 +65,10 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * @param parent where the lab's directory is made
-     * @throws InfrastructureException when there is no engine, or the machine cannot do what it takes
+     * Creates and starts a lab.
+     *
+     * @param parent the directory in which the lab's directory is created
+     * @throws InfrastructureException if there is no container engine, or the machine does not meet the requirements
      */
     public static Lab start(Shape shape, Path parent) {
         requireRoot();
@@ -81,7 +87,7 @@ public final class Lab implements AutoCloseable {
     private static void requireRoot() {
         if (!Command.run("id", "-u").strip().equals("0")) {
             throw new InfrastructureException(
-                    "the hosts' disks are file systems of their own, which only root can mount: run the tests as root");
+                    "the tests must run as root, because each host's disks are separate file systems that only root can mount");
         }
     }
 
@@ -89,7 +95,7 @@ public final class Lab implements AutoCloseable {
         try {
             return DockerClientFactory.instance().client();
         } catch (IllegalStateException e) {
-            throw new InfrastructureException("no container engine answers; deploy/local/verify installs one", e);
+            throw new InfrastructureException("could not reach a container engine: run deploy/local/verify to install one", e);
         }
     }
 
@@ -112,7 +118,7 @@ public final class Lab implements AutoCloseable {
         AgentFile file = new AgentFile(shape, name, this::nameForOthers);
         directory.write(name + "/quorate-agent.yaml", file.text());
         directory.write(name + "/" + AgentFile.PARAMETERS, file.parameters());
-        // Nobody starts an agent before the passwords are there.
+        // Keep the agent from starting until the passwords exist.
         directory.write(name + "/agent.hold", "");
         Optional<Disk> dataDisk =
                 shape.hasData(name) ? Optional.of(disk(name + "-pg", DATA_MEGABYTES)) : Optional.empty();
@@ -157,7 +163,10 @@ public final class Lab implements AutoCloseable {
         boxes.add(box);
     }
 
-    /** The supervisor of local clusters does for a host what systemd would; what it starts runs as PostgreSQL's account. */
+    /**
+     * Returns the first command of a host. The supervisor script of local clusters takes the place of systemd, and
+     * everything that it starts runs under PostgreSQL's account.
+     */
     private static List<String> hostCommand(String name) {
         String owner = Host.ACCOUNT + ":" + Host.ACCOUNT;
         String home = Host.HOME + name;
@@ -184,7 +193,7 @@ public final class Lab implements AutoCloseable {
         return List.copyOf(hosts);
     }
 
-    /** Answers of all hosts, which are asked at the same time, in their order. */
+    /** Applies the query to all hosts in parallel, and returns the results in host order. */
     public <R> List<R> askHosts(Function<Host, R> question) {
         return hosts.parallelStream().map(question).toList();
     }
@@ -193,14 +202,14 @@ public final class Lab implements AutoCloseable {
         return hosts.stream()
                 .filter(host -> host.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("no host " + name + " in " + shape.hostNames()));
+                .orElseThrow(() -> new IllegalArgumentException("unknown host " + name + ": expected one of " + shape.hostNames()));
     }
 
     public List<ClientPlace> clients() {
         return List.copyOf(clients);
     }
 
-    /** Ends every fault on every host, whoever brought it about. */
+    /** Heals every fault on every host, regardless of what injected it. */
     public void mend() {
         hosts.forEach(Host::mend);
     }
@@ -213,20 +222,20 @@ public final class Lab implements AutoCloseable {
             try (Stream<String> lines = Files.lines(log, StandardCharsets.ISO_8859_1)) {
                 count += lines.filter(line -> line.contains("action=\"CLONE\"")).count();
             } catch (IOException e) {
-                throw new InfrastructureException("cannot read " + log, e);
+                throw new InfrastructureException("could not read file " + log, e);
             }
         }
         return count;
     }
 
-    /** The password of the role {@code app}. */
+    /** Returns the password of the role {@code app}. */
     public String applicationPassword() {
         return hosts.get(0)
                 .exec("cat", Host.HOME + "secrets/application.password")
                 .text();
     }
 
-    /** What the agents say, or nothing while none answers. */
+    /** Returns the cluster status, or empty if no agent responds. */
     public Optional<ClusterStatus> status() {
         if (accessFile().isEmpty()) {
             return Optional.empty();
@@ -237,7 +246,7 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** One that may do everything, as on a node; the caller closes it. */
+    /** Returns a client with operator permissions, like the one on a node. The caller must close it. */
     public ClusterClient client(List<Endpoint> agents) {
         return new ClusterClient(agents, access());
     }
@@ -251,7 +260,7 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** Each agent makes one for its own machine. */
+    /** Returns an operator's client certificate file. Each agent creates one for its own machine. */
     private Optional<Path> accessFile() {
         return hosts.stream()
                 .map(host -> directory.of(host.name()).resolve("state/tls/operator.pem"))
@@ -259,12 +268,12 @@ public final class Lab implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Of every agent. */
+    /** Returns the API endpoints of all agents. */
     public List<Endpoint> endpoints() {
         return endpoints(hosts.stream());
     }
 
-    /** Of every agent but this host's. */
+    /** Returns the API endpoints of all agents except that of the given host. */
     public List<Endpoint> endpointsBeside(Host one) {
         return endpoints(hosts.stream().filter(host -> host != one));
     }
@@ -273,7 +282,7 @@ public final class Lab implements AutoCloseable {
         return hosts.map(host -> new Endpoint(host.address(), API_PORT)).toList();
     }
 
-    /** Where logs are, also after the end. */
+    /** Returns the directory with the logs, which remains after the lab is closed. */
     public Path directory() {
         return directory.path();
     }
@@ -290,11 +299,11 @@ public final class Lab implements AutoCloseable {
         }
         removeImages();
         if (!failures.isEmpty()) {
-            throw new InfrastructureException("the lab " + label.run() + " is not removed: " + failures);
+            throw new InfrastructureException("could not remove lab " + label.run() + ": " + failures);
         }
     }
 
-    /** The disks' content is of no use without its host; logs stay. */
+    /** Deletes the disk images, which are useless without their hosts. The logs are kept. */
     private void removeImages() {
         try (Stream<Path> files = Files.list(directory.path())) {
             for (Path image :
@@ -302,7 +311,7 @@ public final class Lab implements AutoCloseable {
                 Files.delete(image);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot remove the disks in " + directory.path(), e);
+            throw new UncheckedIOException("could not remove the disk images in " + directory.path(), e);
         }
     }
 }

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Where a run keeps its hosts' directories, images of disks and logs: {@code PARENT/lab-RUN-OWNER}. */
+/** The directory in which a run keeps its hosts' directories, disk images and logs: {@code PARENT/lab-RUN-OWNER}. */
 record LabDirectory(Path path) {
     private static final Pattern NAME = Pattern.compile("/lab-[0-9a-f]{8}-(\\d+@\\d+)(/|$)");
 
@@ -16,7 +16,7 @@ record LabDirectory(Path path) {
         try {
             Files.createDirectories(path);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create " + path, e);
+            throw new UncheckedIOException("could not create directory " + path, e);
         }
         return new LabDirectory(path);
     }
@@ -26,13 +26,13 @@ record LabDirectory(Path path) {
         return matcher.find() && !Label.isAlive(matcher.group(1));
     }
 
-    /** A directory in it, made if need be. */
+    /** Returns a subdirectory, creating it if necessary. */
     Path of(String name) {
         Path directory = path.resolve(name);
         try {
             return Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create " + directory, e);
+            throw new UncheckedIOException("could not create directory " + directory, e);
         }
     }
 
@@ -41,7 +41,7 @@ record LabDirectory(Path path) {
         try {
             return Files.writeString(file, content);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot write " + file, e);
+            throw new UncheckedIOException("could not write file " + file, e);
         }
     }
 }

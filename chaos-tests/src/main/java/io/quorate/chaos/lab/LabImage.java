@@ -4,12 +4,14 @@ import java.util.concurrent.Future;
 import org.testcontainers.images.builder.ImageFromDockerfile;
 
 /**
- * The product's own image ({@code deploy/image/build} makes it) with what breaks it: a packet filter, a clock that can be set for one
- * process, a relay for clients.
+ * Builds the lab's container image: the product image from {@code deploy/image/build}, plus the tools for fault
+ * injection. These are a packet filter, a fake clock for individual processes, and a relay for clients.
  */
 final class LabImage {
     private static final String PRODUCT = System.getProperty("chaos.image", "quorate:dev");
-    /** One for each product's image: two runs at once may break two versions. */
+    /**
+     * The image name, which differs for each product image, because two concurrent runs may test different versions.
+     */
     private static final String NAME = "quorate-lab:" + PRODUCT.replaceAll("^quorate:|[^A-Za-z0-9_.-]", "");
 
     private LabImage() {}

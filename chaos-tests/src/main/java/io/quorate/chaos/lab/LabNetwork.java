@@ -7,7 +7,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import org.testcontainers.containers.Network;
 
-/** A bridge of the run's own, with addresses that are nobody else's (RFC 2544: for measurements of networks). */
+/**
+ * A bridge network for one run. It uses the address range that RFC 2544 reserves for benchmarks, which conflicts with
+ * no other network.
+ */
 final class LabNetwork implements Network {
     private static final int ATTEMPTS = 20;
     private static final Pattern OVERLAP = Pattern.compile("overlap", Pattern.CASE_INSENSITIVE);
@@ -37,7 +40,7 @@ final class LabNetwork implements Network {
             } catch (DockerException e) {
                 if (attempt == ATTEMPTS
                         || !OVERLAP.matcher(String.valueOf(e.getMessage())).find()) {
-                    throw new InfrastructureException("no network can be made", e);
+                    throw new InfrastructureException("could not create the lab network", e);
                 }
             }
         }
@@ -48,7 +51,7 @@ final class LabNetwork implements Network {
         return id;
     }
 
-    /** The address of a container. */
+    /** Returns the address of the container with the given number. */
     String address(int number) {
         return prefix + number;
     }

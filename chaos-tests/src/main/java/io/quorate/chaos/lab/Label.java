@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The mark on everything that a run makes: its id, and the process that it belongs to, so that the next run can tell what a dead one has
- * left behind.
+ * The label on every resource that a run creates. It contains the ID of the run and its owning process, so that a later
+ * run can identify the leftovers of a dead one.
  */
 record Label(String run, String owner) {
     static final String RUN = "io.quorate.chaos.run";
@@ -23,13 +23,13 @@ record Label(String run, String owner) {
         return Map.of(RUN, run, OWNER, owner);
     }
 
-    /** Whether the process that made it still runs; pids are given out again, their start times are not. */
+    /** Returns true if the owning process is still running. A pid can be reused, but not with the same start time. */
     static boolean isAlive(String owner) {
         String[] parts = owner.split("@", 2);
         return parts.length == 2 && startTime(Long.parseLong(parts[0])).equals(parts[1]);
     }
 
-    /** Field 22 of proc(5), or nothing for no such process. */
+    /** Returns the start time of the process (field 22 in proc(5)), or "gone" if there is no such process. */
     private static String startTime(long pid) {
         try {
             String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));

@@ -16,7 +16,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Removes what runs have left behind whose process is gone: containers first, then networks, then mounted disks. */
+/** Removes the resources of runs whose process has exited: first containers, then networks, then mounted disks. */
 final class Leftovers {
     private static final Logger LOG = LoggerFactory.getLogger(Leftovers.class);
 
@@ -28,13 +28,15 @@ final class Leftovers {
         this.docker = docker;
     }
 
-    /** One process at a time: the others find nothing left, instead of something that vanishes under their hands. */
+    /**
+     * Removes the leftovers under a file lock, so that concurrent processes do not try to remove the same resources.
+     */
     void removeOfDeadRuns() {
         try (FileChannel channel = FileChannel.open(LOCK, CREATE, WRITE)) {
             FileLock unused = channel.lock();
             remove();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot lock " + LOCK, e);
+            throw new UncheckedIOException("could not lock file " + LOCK, e);
         }
     }
 
@@ -44,7 +46,7 @@ final class Leftovers {
                 .withLabelFilter(List.of(Label.OWNER))
                 .exec()) {
             if (isOrphan(container.getLabels())) {
-                LOG.atInfo().addKeyValue("container", container.getId()).log("removing what a dead run has left");
+                LOG.atInfo().addKeyValue("container", container.getId()).log("removing a container that a dead run left behind");
                 remove(container.getId());
             }
         }
@@ -62,12 +64,12 @@ final class Leftovers {
         docker.removeContainerCmd(id).withForce(true).withRemoveVolumes(true).exec();
     }
 
-    /** Disks are mounted below a directory whose name says whose they are. */
+    /** Unmounts the disks of dead runs. Disks are mounted below a directory whose name identifies the owner. */
     private static void removeMounts() {
         for (String line : Command.run("cat", "/proc/mounts").split("\n", -1)) {
             String[] fields = line.split(" ", -1);
             if (fields.length > 1 && fields[0].startsWith("/dev/loop") && LabDirectory.isOrphan(fields[1])) {
-                LOG.atInfo().addKeyValue("mount", fields[1]).log("unmounting what a dead run has left");
+                LOG.atInfo().addKeyValue("mount", fields[1]).log("unmounting a disk that a dead run left behind");
                 Command.run("umount", fields[1]);
             }
         }

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a host's kernel does to packets: iptables(8) in the host's own network namespace, in chains of its own. Packets vanish, and nobody
- * is told, but for {@link #reset}. The rules end with the host.
+ * Filters a host's packets with iptables(8), using dedicated chains in the host's network namespace. Packets are
+ * dropped silently, except with {@link #reset}. The rules disappear when the host stops.
  */
 public final class PacketFilter {
     private static final String IN = "CHAOS_IN";
@@ -15,7 +15,7 @@ public final class PacketFilter {
     private final Host host;
     private final List<String> rules = new ArrayList<>();
 
-    /** Which way. */
+    /** The direction of a packet. */
     public enum Way {
         IN,
         OUT
@@ -25,7 +25,7 @@ public final class PacketFilter {
         this.host = host;
     }
 
-    /** Nothing from, or to, these addresses. */
+    /** Drops all packets from or to these addresses, in the given directions. */
     public PacketFilter drop(Set<Way> ways, List<String> addresses) {
         for (String address : addresses) {
             if (ways.contains(Way.IN)) {
@@ -38,7 +38,7 @@ public final class PacketFilter {
         return this;
     }
 
-    /** Nothing of this TCP service of the host, from or to these addresses. */
+    /** Drops all packets between the host's TCP port and these addresses. */
     public PacketFilter dropPort(int port, List<String> addresses) {
         for (String address : addresses) {
             rules.add("-A " + IN + " -s " + address + " -p tcp --dport " + port + " -j DROP");
@@ -48,9 +48,9 @@ public final class PacketFilter {
     }
 
     /**
-     * Some of the packets from these addresses, drawn at random.
+     * Drops a random share of the packets from these addresses.
      *
-     * @param probability more than 0, less than 1
+     * @param probability greater than 0 and less than 1
      */
     public PacketFilter lose(double probability, List<String> addresses) {
         for (String address : addresses) {
@@ -60,7 +60,7 @@ public final class PacketFilter {
         return this;
     }
 
-    /** Every TCP connection with these addresses is reset with its next packet, and none can be made. */
+    /** Resets every TCP connection with these addresses at its next packet, and prevents new ones. */
     public PacketFilter reset(List<String> addresses) {
         for (String address : addresses) {
             rules.add("-A " + IN + " -s " + address + " -p tcp -j REJECT --reject-with tcp-reset");
@@ -68,7 +68,7 @@ public final class PacketFilter {
         return this;
     }
 
-    /** Puts the rules into force, all at once. */
+    /** Applies all rules atomically. */
     public void apply() {
         StringBuilder script = new StringBuilder("set -e\n");
         for (String chain : List.of(IN, OUT)) {
@@ -83,13 +83,13 @@ public final class PacketFilter {
         host.exec("sh", "-c", script.toString()).text();
     }
 
-    /** Ends all rules; does nothing where there are none. */
+    /** Removes all rules, if there are any. */
     public static void clear(Host host) {
         host.exec("sh", "-c", "for c in " + IN + " " + OUT + "; do iptables -w -F $c 2>/dev/null; done; true")
                 .text();
     }
 
-    /** How many packets the rules of this host have taken since they are in force. */
+    /** Returns how many packets the rules of this host have matched since they were applied. */
     public static long taken(Host host) {
         String counters = host.exec(
                         "sh",

@@ -8,12 +8,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A control group for all containers of a lab. The engine's own group has as much of the processors as any one session beside it, however
- * many containers are in it: on a busy machine hosts would starve, and leases run out by themselves. In this one each has its own weight.
+ * A control group for all containers of a lab. The engine's own group gets only as much CPU time as any single session,
+ * however many containers it has. On a busy machine the hosts would then starve, and leases would expire without any
+ * fault. In this group each container has its own weight.
  */
 final class ProcessorShare implements AutoCloseable {
     private static final Path GROUPS = Path.of("/sys/fs/cgroup");
-    /** An engine that leaves its groups to systemd puts containers beside services, where they do not share one weight. */
+    /**
+     * The cgroup driver that needs this group. With the systemd driver, containers run next to services and do not
+     * share one weight.
+     */
     private static final String OWN_GROUPS = "cgroupfs";
 
     private final Optional<String> name;
@@ -23,8 +27,10 @@ final class ProcessorShare implements AutoCloseable {
     }
 
     /**
-     * @param lab the name of its directory, which tells whose it is
-     * @param containers how many there will be
+     * Creates the control group, if the engine's cgroup driver needs one.
+     *
+     * @param lab the name of the lab's directory, which identifies its owner
+     * @param containers the number of containers that the lab will have
      */
     static ProcessorShare make(DockerClient docker, String lab, int containers) {
         if (!OWN_GROUPS.equals(docker.infoCmd().exec().getCGroupDriver())) {
@@ -34,18 +40,18 @@ final class ProcessorShare implements AutoCloseable {
         Path group = (isFirstVersion ? GROUPS.resolve("cpu") : GROUPS).resolve(lab);
         try {
             Files.createDirectory(group);
-            // What a process or group has by itself: cpu.shares in sched-design-CFS, cpu.weight in cgroup-v2 (Linux,
-            // Documentation).
+            // Multiply the default weight of a process or group: see cpu.shares in sched-design-CFS and cpu.weight in
+            // cgroup-v2 (Linux documentation).
             Files.writeString(
                     group.resolve(isFirstVersion ? "cpu.shares" : "cpu.weight"),
                     String.valueOf(containers * (isFirstVersion ? 1024 : 100)));
         } catch (IOException e) {
-            throw new InfrastructureException("no control group " + group + " can be made", e);
+            throw new InfrastructureException("could not create control group " + group, e);
         }
         return new ProcessorShare(Optional.of(lab));
     }
 
-    /** What the engine is to make a container's group in; absent for its own choice. */
+    /** Returns the parent group for the containers, or empty to use the engine's default. */
     Optional<String> parent() {
         return name.map(group -> "/" + group);
     }
@@ -54,7 +60,7 @@ final class ProcessorShare implements AutoCloseable {
         directories("lab-*").stream().filter(LabDirectory::isOrphan).forEach(ProcessorShare::remove);
     }
 
-    /** The engine has made one for each kind of limit. */
+    /** Returns the group directories with this name. The engine creates one for each cgroup controller. */
     private static List<String> directories(String name) {
         return Command.run("find", GROUPS.toString(), "-maxdepth", "2", "-type", "d", "-name", name)
                 .lines()
@@ -65,7 +71,7 @@ final class ProcessorShare implements AutoCloseable {
         Command.run("rmdir", directory);
     }
 
-    /** When no container is left in it. */
+    /** Removes the control group. Call this only when it has no containers left. */
     @Override
     public void close() {
         name.ifPresent(group -> directories(group).forEach(ProcessorShare::remove));

@@ -6,14 +6,14 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * What a lab consists of.
+ * The topology and configuration of a lab.
  *
- * @param dataNodes hosts with PostgreSQL, from 1 on: n1, n2, ...
- * @param hasWitness one more host, without PostgreSQL
- * @param clients places that clients connect from: c1, c2, ...
- * @param usesNames that hosts know each other by name, and ask a name server
- * @param settings of every agent, by the names of its environment ({@code QUORATE_LEASE_DURATION})
- * @param parameters PostgreSQL parameters of every server
+ * @param dataNodes the number of hosts with PostgreSQL, at least 1: n1, n2, ...
+ * @param hasWitness whether there is one more host, without PostgreSQL
+ * @param clients the number of client machines: c1, c2, ...
+ * @param usesNames whether hosts address each other by name, through a name server
+ * @param settings the settings of every agent, by environment variable ({@code QUORATE_LEASE_DURATION})
+ * @param parameters the PostgreSQL parameters of every server
  */
 public record Shape(
         int dataNodes,
@@ -25,10 +25,10 @@ public record Shape(
     public static final Shape THREE = new Shape(3, false, 2, false, Map.of(), Map.of());
     public static final Shape WITH_WITNESS = new Shape(2, true, 2, false, Map.of(), Map.of());
     public static final Shape FIVE = new Shape(5, false, 2, false, Map.of(), Map.of());
-    /** Hosts find each other by name. */
+    /** A shape in which hosts address each other by name. */
     public static final Shape WITH_NAMES = new Shape(3, false, 2, true, Map.of(), Map.of());
 
-    /** Has large shared buffers and frequent checkpoints that are spread over most of their interval. */
+    /** A shape with large shared buffers and frequent checkpoints that are spread over most of their interval. */
     public static final Shape WITH_SPREAD_CHECKPOINTS = THREE.withParameter("shared_buffers", "1GB")
             .withParameter("max_wal_size", "2GB")
             .withParameter("checkpoint_timeout", "30s")
@@ -42,23 +42,23 @@ public record Shape(
 
     private static final String EAGER_FAILOVER = "QUORATE_EAGER_FAILOVER";
     private static final String PRELOADED = "LD_PRELOAD";
-    /** Every program of a host asks a library for the time; the loader replaces $LIB (ld.so(8)). */
+    /** A shape in which every program gets the time from libfaketime. The loader expands $LIB (ld.so(8)). */
     public static final Shape WITH_FALSE_CLOCKS = THREE.with(PRELOADED, "/usr/$LIB/faketime/libfaketimeMT.so.1")
             .with("FAKETIME_DONT_FAKE_MONOTONIC", "1")
-            // Its remedy for an old C library has every wait of a JVM end at once with a newer one.
+            // With a newer C library, libfaketime's workaround for old ones makes every wait in a JVM return
+            // immediately.
             .with("FAKETIME_FORCE_MONOTONIC_FIX", "0")
             .with("FAKETIME_CACHE_DURATION", "1");
 
     public Shape {
         if (dataNodes < 1 || clients < 1 || (dataNodes + (hasWitness ? 1 : 0)) % 2 == 0) {
-            throw new IllegalArgumentException("a lab has an odd number of hosts and 1 client or more, not " + dataNodes
-                    + " with data and " + (hasWitness ? "a witness" : "no witness") + ", and " + clients + " clients");
+            throw new IllegalArgumentException("invalid lab with " + dataNodes + " data nodes, " + (hasWitness ? "a witness" : "no witness") + " and " + clients + " clients: expected an odd number of hosts and at least 1 client");
         }
         settings = Map.copyOf(settings);
         parameters = Map.copyOf(parameters);
     }
 
-    /** The same with one more setting. */
+    /** Returns a copy with one more agent setting. */
     public Shape with(String name, String value) {
         Map<String, String> more = new TreeMap<>(settings);
         more.put(name, value);
@@ -84,12 +84,12 @@ public record Shape(
         return Integer.parseInt(parameters.getOrDefault(MAX_CONNECTIONS, DEFAULT_MAX_CONNECTIONS)) - CONNECTIONS_IN_USE;
     }
 
-    /** Whether this run has its clusters founded with eager failover: {@code -Dchaos.eager=true}. */
+    /** Returns true if this run creates its clusters with eager failover ({@code -Dchaos.eager=true}). */
     public static boolean isEagerAsked() {
         return Boolean.getBoolean("chaos.eager");
     }
 
-    /** The same with eager failover, unless its durability does not allow that. */
+    /** Returns a copy with eager failover, unless its durability setting does not allow that. */
     public Shape eager() {
         return "async".equals(settings.get("QUORATE_DURABILITY")) ? this : with(EAGER_FAILOVER, "true");
     }
@@ -99,7 +99,7 @@ public record Shape(
         return "true".equals((isEagerAsked() ? eager() : this).settings.get(EAGER_FAILOVER));
     }
 
-    /** Whether the time of day of its hosts can be made wrong. */
+    /** Returns true if the wall clocks of the hosts can be faked. */
     public boolean hasFalseClocks() {
         return settings.containsKey(PRELOADED);
     }

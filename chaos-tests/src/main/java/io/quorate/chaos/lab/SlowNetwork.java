@@ -4,8 +4,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A host whose line to everybody is thin: packets wait in a token bucket (tc-tbf(8)), which is in every kernel that containers run on; an
- * even delay (netem) is not.
+ * Limits the outgoing bandwidth of a host with a token bucket (tc-tbf(8)). That is available in every kernel that runs
+ * containers, whereas a constant delay (netem) is not.
  */
 public final class SlowNetwork {
     private static final Pattern WAITS = Pattern.compile("overlimits (\\d+)");
@@ -19,12 +19,12 @@ public final class SlowNetwork {
                 .text();
     }
 
-    /** Does nothing where none has begun. */
+    /** Removes the limit, if there is one. */
     public static void end(Host host) {
         host.exec("sh", "-c", "tc qdisc del dev eth0 root 2>/dev/null; true").text();
     }
 
-    /** How often packets had to wait. */
+    /** Returns how often packets were delayed. */
     public static long delayed(Host host) {
         Matcher waits = WAITS.matcher(
                 host.exec("tc", "-s", "qdisc", "show", "dev", "eth0").text());

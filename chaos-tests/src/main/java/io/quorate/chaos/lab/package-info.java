@@ -1,7 +1,8 @@
 /**
- * The hosts that are broken: containers with an address and disks of their own, on a network that nobody else is on, with the packaged
- * programs in them. A container stands for a machine: its first process only keeps the agent running, as systemd would, so that an
- * agent can die and its guards live on. Nothing here knows of workloads or verdicts. Start reading at {@link io.quorate.chaos.lab.Lab}.
+ * The hosts into which faults are injected: containers with their own address and disks, on a private network, running
+ * the packaged programs. A container represents a machine. Its first process only keeps the agent running, as systemd
+ * would, so that an agent can die while its guards survive. This package knows nothing about workloads or verdicts.
+ * Start reading at {@link io.quorate.chaos.lab.Lab}.
  */
 @NullMarked
 package io.quorate.chaos.lab;

@@ -19,9 +19,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A DBA does something ordinary, reads in the status what there is to do, and does it. */
+/** Simulates a DBA who performs an ordinary action, reads the remedy in the cluster status, and applies it. */
 record ActDone(Act act) implements Nemesis {
-    /** The agents look every 5 s, and make a new session every 10 s. */
+    /**
+     * How long to wait for the status to report the problem. The agents check every 5 s, and open a new session every
+     * 10 s.
+     */
     private static final Duration UNTIL_TOLD = Duration.ofSeconds(45);
 
     private static final Duration UNTIL_ENDED = Duration.ofSeconds(90);
@@ -52,8 +55,7 @@ record ActDone(Act act) implements Nemesis {
             }
         }
         if (objections.isEmpty() && !act.told().isEmpty() && !await(UNTIL_TOLD, () -> isTold(lab))) {
-            objections.add("while '" + act + "' held, status did not tell " + act.told() + " within " + UNTIL_TOLD
-                    + "; it told " + problems(lab));
+            objections.add("while '" + act + "' was in effect, the status did not report " + act.told() + " within " + UNTIL_TOLD + "; it reported " + problems(lab));
         }
         return new Injection(
                 names,
@@ -71,7 +73,7 @@ record ActDone(Act act) implements Nemesis {
         };
     }
 
-    /** @return what is wrong when that is not possible */
+    /** Reverts the action, and returns a description of the failure if that is not possible. */
     private Optional<String> end(Lab lab, List<Host> hosts) {
         if (act.ends().isEmpty()) {
             return Optional.empty();
@@ -89,7 +91,7 @@ record ActDone(Act act) implements Nemesis {
             return left.isEmpty();
         });
         return Evidence.when(
-                !isEnded, "'" + act + "' could not be ended within " + UNTIL_ENDED + ": " + String.join("; ", last));
+                !isEnded, "could not revert '" + act + "' within " + UNTIL_ENDED + ": " + String.join("; ", last));
     }
 
     private static Optional<Host> primary(Lab lab) {
@@ -105,13 +107,13 @@ record ActDone(Act act) implements Nemesis {
         return host.execAsAccount("sh", "-c", settings + ShellWords.DEFINITIONS + script);
     }
 
-    /** The last thing that was said. */
+    /** Describes the last line of output and the exit code of a command. */
     private static String text(Answer answer) {
         String last = Stream.of(answer.stdout(), answer.stderr())
                 .flatMap(String::lines)
                 .filter(line -> !line.isBlank())
                 .reduce("nothing", (before, line) -> line);
-        return "said '" + last.strip() + "' and ended with " + answer.exitCode();
+        return "printed '" + last.strip() + "' and exited with code " + answer.exitCode();
     }
 
     private boolean isTold(Lab lab) {

@@ -1,6 +1,6 @@
 package io.quorate.chaos.nemesis;
 
-/** Nobody is left; all come back together. */
+/** Kills all hosts, which later restart together. */
 record AllHostsKilled(boolean losesPower) implements Nemesis {
     @Override
     public String name() {

@@ -11,7 +11,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Kills a backend of the current primary every few seconds, as a query does that crashes on every node. It objects if a node is cloned meanwhile. */
+/**
+ * Kills a backend of the current primary every few seconds, like a query that crashes on every node. It reports a
+ * violation if a node is cloned meanwhile.
+ */
 record BackendsCrash() implements Nemesis {
     private static final Duration SHORTEST_PAUSE = Duration.ofSeconds(2);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(6);

@@ -6,11 +6,11 @@ import io.quorate.chaos.lab.Shape;
 import java.time.Duration;
 import java.util.List;
 
-/** The wall clock of the primary's host is wrong; its monotonic clocks are right. */
+/** Falsifies the wall clock of the primary's host. Its monotonic clocks stay correct. */
 record ClockSet(Wrong wrong) implements Nemesis {
     private static final Duration SEEN = Duration.ofSeconds(2);
 
-    /** In which way. */
+    /** The kind of clock error. */
     enum Wrong {
         AHEAD("jumps ahead"),
         BACK("jumps back"),

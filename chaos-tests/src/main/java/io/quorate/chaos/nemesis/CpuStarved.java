@@ -3,7 +3,7 @@ package io.quorate.chaos.nemesis;
 import io.quorate.chaos.lab.Host;
 import java.util.List;
 
-/** The primary's host gets a twentieth of a processor. */
+/** Limits the primary's host to 5% of one CPU. */
 record CpuStarved() implements Nemesis {
     private static final int PERCENT = 5;
 
@@ -31,7 +31,7 @@ record CpuStarved() implements Nemesis {
                 List.of(host.name()),
                 () -> {
                     long times = host.throttled() - before;
-                    return Evidence.when(times > 0, host.name() + " was made to wait " + times + " times");
+                    return Evidence.when(times > 0, host.name() + " was throttled " + times + " times");
                 },
                 host::unlimitProcessor);
     }

@@ -11,9 +11,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** Cables that are cut: packets vanish, and nobody is told. */
+/** Creates a network partition in which packets are dropped silently. */
 record Cut(Line line) implements Nemesis {
-    /** Which cables. */
+    /** The links that the partition affects. */
     enum Line {
         PRIMARY_ALONE("the primary is cut off", true),
         PRIMARY_WITH_CLIENT("the primary is cut off with a client", true),
@@ -75,7 +75,7 @@ record Cut(Line line) implements Nemesis {
         };
     }
 
-    /** Each of these from every other host, and from these clients. */
+    /** Isolates each of the given hosts from all other hosts and from the given clients. */
     private static Injection cut(List<Host> hosts, Set<Way> ways, Scene scene, List<String> clients) {
         for (Host host : hosts) {
             List<String> addresses = new ArrayList<>(clients);
@@ -85,7 +85,10 @@ record Cut(Line line) implements Nemesis {
         return injection(hosts);
     }
 
-    /** Each host keeps those next to it, the last one is next to the first: every host sees a majority of five, and no two the same. */
+    /**
+     * Arranges the hosts in a ring in which each reaches only its two neighbours. Every host sees a majority of five,
+     * and no two see the same one.
+     */
     private static Injection ring(List<Host> hosts) {
         for (int i = 0; i < hosts.size(); i++) {
             List<String> addresses = new ArrayList<>();
@@ -111,7 +114,7 @@ record Cut(Line line) implements Nemesis {
                 hosts.stream().map(Host::name).toList(),
                 () -> {
                     long taken = hosts.stream().mapToLong(PacketFilter::taken).sum();
-                    return Evidence.when(taken > 0, taken + " packets vanished");
+                    return Evidence.when(taken > 0, taken + " packets were dropped");
                 },
                 () -> hosts.forEach(PacketFilter::clear));
     }

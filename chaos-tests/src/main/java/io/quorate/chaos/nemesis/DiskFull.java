@@ -5,7 +5,7 @@ import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Host.DiskUse;
 import java.util.List;
 
-/** Nothing more fits on a disk of the primary. */
+/** Fills a disk of the primary. */
 record DiskFull(DiskUse use) implements Nemesis {
     private static final long FULL = 1 << 20;
 
@@ -26,7 +26,7 @@ record DiskFull(DiskUse use) implements Nemesis {
         long left = disk.fill();
         return new Injection(
                 List.of(host.name()),
-                () -> Evidence.when(left < FULL, left + " bytes were left on a disk of " + host.name()),
+                () -> Evidence.when(left < FULL, left + " bytes remained free on a disk of " + host.name()),
                 disk::empty);
     }
 }

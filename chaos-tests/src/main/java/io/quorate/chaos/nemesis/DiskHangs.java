@@ -5,7 +5,7 @@ import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Host.DiskUse;
 import java.util.List;
 
-/** Writes to a disk of the primary do not return, until they all do. */
+/** Blocks all writes to a disk of the primary until the fault is healed. */
 record DiskHangs(DiskUse use) implements Nemesis {
     @Override
     public String name() {

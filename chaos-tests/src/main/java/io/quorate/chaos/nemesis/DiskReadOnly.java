@@ -5,7 +5,7 @@ import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Host.DiskUse;
 import java.util.List;
 
-/** A disk of the primary takes no write any more, as after an error of the device. The cure is to restart the host. */
+/** Makes a disk of the primary read-only, as after a device error. Healing restarts the host. */
 record DiskReadOnly(DiskUse use) implements Nemesis {
     @Override
     public String name() {

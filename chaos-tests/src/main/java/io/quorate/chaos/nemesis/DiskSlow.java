@@ -5,7 +5,7 @@ import io.quorate.chaos.lab.Host.DiskUse;
 import java.time.Duration;
 import java.util.List;
 
-/** A disk of the primary does a few writes in a second, and every flush waits for them. */
+/** Limits a disk of the primary to a few writes per second, which delays every flush. */
 record DiskSlow(DiskUse use) implements Nemesis {
     private static final int WRITES_PER_SECOND = 5;
     private static final Duration SLOW = Duration.ofMillis(500);

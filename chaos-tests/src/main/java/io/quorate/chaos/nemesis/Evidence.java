@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** What shows that a fault happened. */
+/** Helpers for collecting evidence that a fault took effect. */
 final class Evidence {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(20);
     private static final Duration POLL = Duration.ofMillis(200);

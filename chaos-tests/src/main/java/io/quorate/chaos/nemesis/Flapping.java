@@ -10,7 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The primary is cut off and is back again, for up to two seconds each, all the time. */
+/** Repeatedly partitions and reconnects the primary, for up to two seconds each. */
 record Flapping() implements Nemesis {
     private static final int SHORTEST = 200;
     private static final int LONGEST = 2000;
@@ -35,12 +35,12 @@ record Flapping() implements Nemesis {
                 List.of(host.name()),
                 () -> {
                     long packets = flaps.packets.get();
-                    return Evidence.when(packets > 0, packets + " packets vanished in " + flaps.cuts.get() + " cuts");
+                    return Evidence.when(packets > 0, packets + " packets were dropped in " + flaps.cuts.get() + " partitions");
                 },
                 flaps::end);
     }
 
-    /** On a thread of its own, until {@link #end}. */
+    /** Toggles the partition on a separate thread until {@link #end} is called. */
     private static final class Flaps {
         private final Host host;
         private final List<String> addresses;
@@ -75,7 +75,7 @@ record Flapping() implements Nemesis {
             }
         }
 
-        /** True when it is to end. */
+        /** Waits for a random time, and returns true if the fault should stop. */
         private boolean rests() throws InterruptedException {
             return ending.await(SHORTEST + random.nextInt(LONGEST - SHORTEST), TimeUnit.MILLISECONDS);
         }

@@ -3,7 +3,7 @@ package io.quorate.chaos.nemesis;
 import io.quorate.chaos.lab.Host;
 import java.util.List;
 
-/** A whole host stands still, guards and all, and goes on where it was. */
+/** Freezes a whole host, including its guards, and later resumes it where it stopped. */
 record HostFrozen(Target target) implements Nemesis {
     @Override
     public String name() {

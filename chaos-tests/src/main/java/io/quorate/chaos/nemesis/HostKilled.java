@@ -3,7 +3,10 @@ package io.quorate.chaos.nemesis;
 import io.quorate.chaos.lab.Host;
 import java.util.List;
 
-/** Every process of a host ends at once; it is started again when healed. With a loss of power its disks lose what was not flushed, too. */
+/**
+ * Kills every process of a host at once, and starts the host again when healed. With a power loss, its disks also lose
+ * all unflushed writes.
+ */
 record HostKilled(Target target, boolean losesPower) implements Nemesis {
     @Override
     public String name() {
@@ -31,7 +34,7 @@ record HostKilled(Target target, boolean losesPower) implements Nemesis {
         List<String> names = hosts.stream().map(Host::name).toList();
         return new Injection(
                 names,
-                () -> Evidence.when(hosts.stream().noneMatch(Host::isRunning), names + " did not run"),
+                () -> Evidence.when(hosts.stream().noneMatch(Host::isRunning), "the hosts " + names + " were down"),
                 () -> hosts.parallelStream().forEach(Host::start));
     }
 }

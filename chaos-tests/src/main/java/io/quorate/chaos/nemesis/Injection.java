@@ -5,12 +5,13 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A fault that lasts.
+ * A fault that has been injected and is still active.
  *
- * @param targets names of hosts; empty for all
- * @param evidence asked just before it is ended: what shows that it happened, or nothing
- * @param heal ends it; every host runs afterwards, and nothing of the fault is left
- * @param objections asked after that: what the cluster has done wrong in the eyes of the one who brought it about, as sentences
+ * @param targets the names of the affected hosts; empty for all
+ * @param evidence called just before healing; returns evidence that the fault took effect, or empty
+ * @param heal ends the fault; afterwards every host is running, and nothing of the fault remains
+ * @param objections called after healing; returns a message for each violation that the fault observed in the cluster's
+ *     behaviour
  */
 public record Injection(
         List<String> targets, Supplier<Optional<String>> evidence, Runnable heal, Supplier<List<String>> objections) {
@@ -22,7 +23,7 @@ public record Injection(
         this(targets, evidence, heal, List::of);
     }
 
-    /** With evidence that was seen when it began. */
+    /** Returns an injection whose evidence was collected when the fault started. */
     static Injection seen(List<String> targets, String evidence, Runnable heal) {
         return new Injection(targets, () -> Optional.of(evidence), heal);
     }

@@ -25,7 +25,11 @@ final class KillWatch {
     private volatile Optional<Long> killed = Optional.empty();
     private volatile Optional<Long> exited = Optional.empty();
 
-    /** @param clock returns the time of the history, in nanoseconds */
+    /**
+     * Creates the monitor without starting it.
+     *
+     * @param clock returns the time of the history, in nanoseconds
+     */
     KillWatch(HostProcesses host, List<ProcessHandle> backends, LongSupplier clock) {
         this.host = host;
         this.backends = List.copyOf(backends);
@@ -45,7 +49,9 @@ final class KillWatch {
         host.timeToLeaseDeadline().ifPresent(left -> deadline = Optional.of(clock.getAsLong() + left.toNanos()));
     }
 
-    /** Returns when all backends had reached the state, or nothing if the watch was cancelled before that. */
+    /**
+     * Returns the time at which all backends had reached the state, or empty if the watch was cancelled before that.
+     */
     private Optional<Long> awaitAll(State wanted, Runnable whileWaiting) {
         for (ProcessHandle backend : backends) {
             while (HostProcesses.state(backend).compareTo(wanted) < 0) {
@@ -64,7 +70,7 @@ final class KillWatch {
         return deadline.filter(time -> time <= clock.getAsLong()).isPresent();
     }
 
-    /** Returns what was measured, or throws what made the measurement fail. */
+    /** Stops the watch and returns the measurements, or throws the exception that made the measurement fail. */
     KillTiming stop(Optional<Long> firstCommit) {
         cancel();
         polling.join();

@@ -4,7 +4,7 @@ import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.PacketFilter;
 import java.util.List;
 
-/** The primary's network loses packets, or resets every connection. */
+/** Makes the primary's network lose packets or reset every connection. */
 record Lossy(boolean resets) implements Nemesis {
     private static final double PROBABILITY = 0.2;
 

@@ -8,9 +8,9 @@ import io.quorate.chaos.lab.Shape;
 import java.util.EnumSet;
 import java.util.List;
 
-/** No host gets an answer from the name server. */
+/** Blocks the name server for all hosts. */
 record NamesFail() implements Nemesis {
-    /** The engine's own name server, as every container on a network of its own sees it. */
+    /** The address of the container engine's name server on a user-defined network. */
     private static final String NAME_SERVER = "127.0.0.11";
 
     @Override
@@ -31,10 +31,10 @@ record NamesFail() implements Nemesis {
     @Override
     public Injection inject(Scene scene) {
         List<Host> hosts = scene.lab().hosts();
-        // Else that none is found would show nothing.
+        // Verify that names resolve first, because otherwise a failed lookup would prove nothing.
         for (Host host : hosts) {
             if (!scene.others(host.name()).stream().allMatch(other -> resolves(host, other))) {
-                throw new InfrastructureException(host.name() + " resolves no names although its name server is there");
+                throw new InfrastructureException(host.name() + " cannot resolve host names although its name server is reachable");
             }
         }
         for (Host host : hosts) {
@@ -46,11 +46,14 @@ record NamesFail() implements Nemesis {
                 .noneMatch(host -> scene.others(host.name()).stream().anyMatch(other -> resolves(host, other)));
         return new Injection(
                 hosts.stream().map(Host::name).toList(),
-                () -> Evidence.when(isSeen, "no host found the address of another"),
+                () -> Evidence.when(isSeen, "no host could resolve the name of another host"),
                 () -> hosts.forEach(PacketFilter::clear));
     }
 
-    /** Not its own name, which is in its own file. */
+    /**
+     * Returns true if the host can resolve the other host's name. Its own name is no test, because it is in the hosts
+     * file.
+     */
     private static boolean resolves(Host host, Host other) {
         return host.exec("timeout", "2", "getent", "ahosts", other.name()).isDone();
     }

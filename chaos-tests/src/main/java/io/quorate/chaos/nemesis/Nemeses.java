@@ -9,11 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** All kinds of faults, by name. */
+/** The catalog of all kinds of faults, by name. */
 public final class Nemeses {
     private Nemeses() {}
 
-    /** Those that a lab of this shape can suffer. */
+    /** Returns the faults that apply to a lab of this shape. */
     public static List<Nemesis> suiting(Shape shape) {
         return all().stream().filter(nemesis -> nemesis.suits(shape)).toList();
     }
@@ -94,22 +94,25 @@ public final class Nemeses {
         all.add(new Together(new StandbyReplaced(), new PartKilled(Target.PRIMARY, Part.AGENT), false));
     }
 
-    /** What a DBA does; it is in no list of faults. */
+    /** Returns a fault that performs a DBA action. It is not part of any fault list. */
     public static Nemesis of(Act act) {
         return new ActDone(act);
     }
 
-    /** The same, and soon somebody's host is lost. */
+    /** Returns a fault that performs a DBA action and kills the primary's host shortly afterwards. */
     public static Nemesis withLostHost(Act act) {
         return new Together(new ActDone(act), new HostKilled(Target.PRIMARY, false), act.keepsClients());
     }
 
-    /** @throws IllegalArgumentException for a name that none has */
+    /**
+     * Returns the fault with the given name.
+     *
+     * @throws IllegalArgumentException if there is no such fault
+     */
     public static Nemesis named(String name) {
         return all().stream()
                 .filter(nemesis -> nemesis.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("no fault is named '" + name + "'; there are "
-                        + all().stream().map(Nemesis::name).toList()));
+                .orElseThrow(() -> new IllegalArgumentException("unknown fault '" + name + "': expected one of " + all().stream().map(Nemesis::name).toList()));
     }
 }

@@ -2,15 +2,15 @@ package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.lab.Shape;
 
-/** A kind of fault. Its targets are chosen when it strikes, by who is primary then. */
+/** A kind of fault. Its targets are chosen at injection time, based on which node is the primary then. */
 public interface Nemesis {
-    /** For people and tables: {@code primary's host frozen}. */
+    /** Returns the name for reports and tables, such as {@code primary's host frozen}. */
     String name();
 
-    /** Whether those who remain are expected to go on serving while it lasts. */
+    /** Returns true if the remaining nodes are expected to keep serving during the fault. */
     boolean keepsMajority();
 
-    /** Whether a lab of this shape has what it strikes. */
+    /** Returns true if a lab of this shape has the components that the fault targets. */
     default boolean suits(Shape shape) {
         return true;
     }
@@ -20,6 +20,6 @@ public interface Nemesis {
         return false;
     }
 
-    /** Brings it about. */
+    /** Injects the fault. */
     Injection inject(Scene scene);
 }

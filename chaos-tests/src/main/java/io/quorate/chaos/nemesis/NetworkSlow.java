@@ -4,7 +4,10 @@ import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.SlowNetwork;
 import java.util.List;
 
-/** What the primary sends waits in a queue, for up to two seconds, more or less as the load is; what does not fit is lost. */
+/**
+ * Queues the primary's outgoing packets for up to two seconds, depending on the load. Packets that do not fit in the
+ * queue are dropped.
+ */
 record NetworkSlow() implements Nemesis {
     @Override
     public String name() {
@@ -24,7 +27,7 @@ record NetworkSlow() implements Nemesis {
                 List.of(host.name()),
                 () -> {
                     long delayed = SlowNetwork.delayed(host);
-                    return Evidence.when(delayed > 0, delayed + " times packets had to wait");
+                    return Evidence.when(delayed > 0, "packets were delayed " + delayed + " times");
                 },
                 () -> SlowNetwork.end(host));
     }

@@ -5,10 +5,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** A standby's data directory is replaced with a copy of itself that is some seconds old, as from a snapshot of its disk. */
+/** Replaces a standby's data directory with a copy that is a few seconds old, as if restored from a disk snapshot. */
 record OldCopyRestored() implements Nemesis {
     private static final Duration AGE = Duration.ofSeconds(12);
-    /** On a busy machine the standby may need all of the time to start: a copy of what has not changed since would prove nothing. */
+    /**
+     * The maximum age of the copy. On a busy machine the standby may need the whole usual time to start, and restoring
+     * an unchanged copy would prove nothing.
+     */
     private static final Duration LONGEST_AGE = Duration.ofMinutes(1);
 
     private static final Duration LOOK = Duration.ofSeconds(1);
@@ -39,7 +42,7 @@ record OldCopyRestored() implements Nemesis {
         host.start();
         return new Injection(
                 List.of(host.name()),
-                () -> Evidence.when(replaced > 0, replaced + " files of " + host.name() + " became older"),
+                () -> Evidence.when(replaced > 0, replaced + " files of " + host.name() + " were replaced with older versions"),
                 () -> {});
     }
 }

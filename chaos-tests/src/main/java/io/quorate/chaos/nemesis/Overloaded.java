@@ -15,8 +15,9 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Restricts the primary's host to one processor and fills its connections with CPU-bound sessions. If the primary is replaced, the fault measures
- * when those sessions were killed, and objects if that was after the new primary's first commit.
+ * Restricts the primary's host to one processor and fills its connections with CPU-bound sessions. If the primary is
+ * replaced, the fault measures when those sessions were killed, and reports a violation if that was after the new
+ * primary's first commit.
  *
  * @param then a second fault, which is injected while the load runs
  */
@@ -89,7 +90,10 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
             runnable = backends.stream().filter(Load::isRunnable).count();
         }
 
-        /** CPU time is no evidence: the kernel reports it in units of 10 ms, and each of 1,000 sessions gets less in that time. */
+        /**
+         * Returns true if the backend is runnable. CPU time is no evidence, because the kernel reports it in units of
+         * 10 ms, and each of 1,000 sessions gets less in that time.
+         */
         private static boolean isRunnable(ProcessHandle backend) {
             try {
                 String stat = Files.readString(Path.of("/proc", Long.toString(backend.pid()), "stat"));

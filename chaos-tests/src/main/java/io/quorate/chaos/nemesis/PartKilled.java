@@ -4,7 +4,10 @@ import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Host.Part;
 import java.util.List;
 
-/** SIGKILL for a part of a host. A killed agent stays away until it is healed; for the rest the agent is there to see to it. */
+/**
+ * Sends SIGKILL to a component of a host. A killed agent stays down until the fault is healed. The agent recovers any
+ * other component.
+ */
 record PartKilled(Target target, Part part) implements Nemesis {
     @Override
     public String name() {

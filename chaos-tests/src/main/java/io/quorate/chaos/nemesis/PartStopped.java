@@ -4,7 +4,7 @@ import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.Host.Part;
 import java.util.List;
 
-/** SIGSTOP for a part of a host, SIGCONT when it is healed. */
+/** Sends SIGSTOP to a component of a host, and SIGCONT when the fault is healed. */
 record PartStopped(Target target, Part part) implements Nemesis {
     @Override
     public String name() {

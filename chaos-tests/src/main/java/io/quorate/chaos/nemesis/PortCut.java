@@ -5,9 +5,9 @@ import io.quorate.chaos.lab.Lab;
 import io.quorate.chaos.lab.PacketFilter;
 import java.util.List;
 
-/** One service of the primary's host is out of reach for all other hosts, the rest of it is not. */
+/** Blocks one service port of the primary's host for all other hosts. The rest of the host stays reachable. */
 record PortCut(Service service) implements Nemesis {
-    /** What listens. */
+    /** The service whose port is blocked. */
     enum Service {
         POSTGRESQL("PostgreSQL", Lab.POSTGRES_PORT),
         RAFT("Raft", Lab.RAFT_PORT),

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The moment at which a fault strikes.
+ * The state of the cluster when a fault is injected.
  *
- * @param primary name of the primary's host
+ * @param primary the name of the primary's host
  * @param epoch the primary's epoch
- * @param coordinator name of the host whose agent leads Raft
- * @param random decides what the fault leaves open
+ * @param coordinator the name of the host whose agent is the Raft leader
+ * @param random the source of the fault's random choices
  * @param recorder provides the history so far and its clock
  */
 public record Scene(
@@ -23,12 +23,12 @@ public record Scene(
         return lab.host(primary);
     }
 
-    /** All but this one. */
+    /** Returns all hosts except the given one. */
     List<Host> others(String host) {
         return lab.hosts().stream().filter(other -> !other.name().equals(host)).toList();
     }
 
-    /** Of all other hosts, and of all clients' machines. */
+    /** Returns the addresses of all other hosts and of all client machines. */
     List<String> addressesAround(Host host) {
         List<String> addresses = new ArrayList<>();
         others(host.name()).forEach(other -> addresses.add(other.address()));
@@ -36,7 +36,7 @@ public record Scene(
         return addresses;
     }
 
-    /** A host with data that is not the primary's. */
+    /** Returns a random data host other than the primary's. */
     Host standby() {
         List<Host> standbys = others(primary).stream().filter(Host::hasData).toList();
         return standbys.get(random.nextInt(standbys.size()));
@@ -50,7 +50,7 @@ public record Scene(
         };
     }
 
-    /** Where clients are; the first place goes with the primary when a client is cut off with it. */
+    /** Returns the first client machine, which stays with the primary when a client is partitioned with it. */
     ClientPlace firstClient() {
         return lab.clients().get(0);
     }

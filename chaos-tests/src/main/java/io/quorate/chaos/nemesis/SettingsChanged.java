@@ -10,7 +10,10 @@ import io.quorate.proto.v1.SettingsVersion;
 import java.time.Duration;
 import java.util.List;
 
-/** An operator changes a parameter on all nodes: no fault, but it is to go well amid faults, or be refused. */
+/**
+ * Changes a cluster-wide parameter, as an operator would. This is not a fault, but during faults it must either succeed
+ * or be refused.
+ */
 record SettingsChanged() implements Nemesis {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int LEAST_MEGABYTES = 4;

@@ -12,9 +12,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** A standby loses its disks for good, and is taken in anew: voters change, and a clone is made, while clients write. */
+/**
+ * Permanently destroys a standby's disks and adds the node again. The voters change and a clone is made while clients
+ * write.
+ */
 record StandbyReplaced() implements Nemesis {
-    /** The node has to be missed before another may take its place. */
+    /** How long to retry the replacement. The cluster must first notice that the node is unreachable. */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private static final Duration ANSWER = Duration.ofSeconds(10);
@@ -49,7 +52,7 @@ record StandbyReplaced() implements Nemesis {
         }
     }
 
-    /** As an operator would, with patience. */
+    /** Replaces the member as an operator would, retrying until the cluster accepts the request. */
     private static Member replace(ClusterClient client, String node) {
         long begin = System.nanoTime();
         while (true) {

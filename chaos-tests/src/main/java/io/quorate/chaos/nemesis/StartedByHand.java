@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
-/** Somebody starts the primary's PostgreSQL with pg_ctl and promotes it, past its agent, which is alive or away. */
+/**
+ * Starts and promotes the primary's PostgreSQL manually with pg_ctl, bypassing its agent, which is either running or
+ * down.
+ */
 record StartedByHand(boolean isAgentAway) implements Nemesis {
     private static final Duration GUARDS = Duration.ofSeconds(15);
     private static final Duration LOOK = Duration.ofMillis(200);
@@ -38,11 +41,11 @@ record StartedByHand(boolean isAgentAway) implements Nemesis {
         Answer started = host.execAsAccount("sh", "-c", PG_CTL + "-l /tmp/by-hand.log start");
         Answer promoted = host.execAsAccount("sh", "-c", PG_CTL + "promote");
         String evidence =
-                "on " + host.name() + " pg_ctl start said " + started.exitCode() + ", promote " + promoted.exitCode();
+                "on " + host.name() + " pg_ctl start exited with code " + started.exitCode() + ", and pg_ctl promote with code " + promoted.exitCode();
         return new Injection(List.of(host.name()), () -> Optional.of(evidence), host::releaseAgent);
     }
 
-    /** The guards end it with the lease. */
+    /** Waits until the guards have killed PostgreSQL at the end of the lease. */
     private static void awaitEndOf(Host host) {
         long end = System.nanoTime() + GUARDS.toNanos();
         while (!host.pids(Part.POSTGRESQL).isEmpty() && System.nanoTime() - end < 0) {

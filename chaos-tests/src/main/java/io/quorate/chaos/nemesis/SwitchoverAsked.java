@@ -8,7 +8,10 @@ import io.quorate.proto.v1.SwitchoverRequest;
 import java.time.Duration;
 import java.util.List;
 
-/** An operator moves the primary to another node: no fault, but it is to go well amid faults, or be refused. */
+/**
+ * Requests a switchover, as an operator would. This is not a fault, but during faults it must either succeed or be
+ * refused.
+ */
 record SwitchoverAsked() implements Nemesis {
     private static final Duration PATIENCE = Duration.ofSeconds(40);
 

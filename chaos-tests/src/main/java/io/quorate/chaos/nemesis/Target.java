@@ -1,10 +1,10 @@
 package io.quorate.chaos.nemesis;
 
-/** Whom a fault strikes. */
+/** The host that a fault targets. */
 public enum Target {
     PRIMARY("the primary's"),
     STANDBY("a standby's"),
-    /** Whose agent leads Raft. */
+    /** The host whose agent is the Raft leader. */
     COORDINATOR("the coordinator's");
 
     private final String whose;

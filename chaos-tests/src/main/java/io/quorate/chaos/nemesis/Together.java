@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** A second fault while the cluster deals with the first; the targets of both are chosen before. */
+/** Injects a second fault while the cluster is handling the first. The targets of both are chosen beforehand. */
 record Together(Nemesis first, Nemesis second, boolean keepsMajority) implements Nemesis {
-    /** Longer than a failover takes. */
+    /** The maximum delay of the second fault, which is longer than a failover takes. */
     private static final Duration LATEST = Duration.ofSeconds(9);
 
     @Override

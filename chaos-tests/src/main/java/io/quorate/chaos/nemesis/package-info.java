@@ -1,6 +1,7 @@
 /**
- * What goes wrong: each kind of fault with how it is brought about, how it is ended, and what shows that it really happened. Nothing here
- * judges. Start reading at {@link io.quorate.chaos.nemesis.Nemesis}; {@link io.quorate.chaos.nemesis.Nemeses} lists them.
+ * The faults: how each kind is injected, how it is healed, and what evidence shows that it took effect. This package
+ * does not evaluate the results. Start reading at {@link io.quorate.chaos.nemesis.Nemesis}.
+ * {@link io.quorate.chaos.nemesis.Nemeses} lists all faults.
  */
 @NullMarked
 package io.quorate.chaos.nemesis;

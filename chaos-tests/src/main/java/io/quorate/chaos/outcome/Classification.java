@@ -3,8 +3,8 @@ package io.quorate.chaos.outcome;
 import io.quorate.chaos.history.Outcome;
 
 /**
- * An outcome, and what it was concluded from.
+ * An outcome and the reason for it.
  *
- * @param why for people; goes into the history as the error
+ * @param why a description for readers, which is stored in the history as the error
  */
 public record Classification(Outcome outcome, String why) {}

@@ -13,19 +13,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what became of a transaction. {@link Outcome#FAIL} is only said of what has certainly not been committed and never will be;
- * whatever is not in the tables here is {@link Outcome#INFO}. States: PostgreSQL manual, appendix A.
+ * Determines the outcome of a transaction from its JDBC result. {@link Outcome#FAIL} is returned only if the
+ * transaction certainly was not committed and never will be. Any SQLSTATE that is not listed here gives
+ * {@link Outcome#INFO}. The SQLSTATEs are in appendix A of the PostgreSQL manual.
  */
 public final class OutcomeClassifier {
-    /** The server refuses the statement or the COMMIT and rolls back, whenever it says so. */
+    /** The SQLSTATEs that mean, in any phase, that the server rejected the statement or the COMMIT and rolled back. */
     private static final Set<String> ROLLED_BACK = Set.of(
             "40001", // serialization_failure
             "40P01", // deadlock_detected
-            "0A000", // feature_not_supported: what a standby says to SERIALIZABLE
+            "0A000", // feature_not_supported: a standby's response to SERIALIZABLE
             "25006", // read_only_sql_transaction
-            "25P02"); // in_failed_sql_transaction: also pgjdbc's word for a COMMIT that was answered with ROLLBACK
+            "25P02"); // in_failed_sql_transaction: pgjdbc also uses this for a COMMIT that the server answered with ROLLBACK
 
-    /** The server has let nobody in. */
+    /** The SQLSTATEs that mean that the server rejected the connection. */
     private static final Set<String> NOT_LET_IN = Set.of(
             "57P03", // cannot_connect_now
             "53300", // too_many_connections
@@ -33,7 +34,7 @@ public final class OutcomeClassifier {
 
     private static final String INVALID_AUTHORIZATION = "28";
 
-    /** The statement has failed; proves a rollback only while COMMIT has not been sent. */
+    /** The SQLSTATEs of a failed statement. They prove a rollback only if COMMIT has not been sent. */
     private static final Set<String> STATEMENT_FAILED = Set.of(
             "53100", // disk_full
             "53200", // out_of_memory
@@ -47,21 +48,24 @@ public final class OutcomeClassifier {
 
     private OutcomeClassifier() {}
 
-    /** Of a transaction that ended without an exception, with the warnings of its statements and its COMMIT. */
+    /**
+     * Classifies a transaction that finished without an exception, using the warnings of its statements and its COMMIT.
+     */
     public static Classification ofSuccess(boolean isWrite, @Nullable SQLWarning warnings) {
         return warningOf(isWrite, warnings)
                 .orElseGet(() -> new Classification(Outcome.OK, "committed without a warning"));
     }
 
     /**
-     * Of a transaction that ended with an exception.
+     * Classifies a transaction that failed with an exception.
      *
-     * @param isWrite whether any of its statements could have changed rows; what changes nothing cannot have been committed
+     * @param isWrite whether any of its statements could have changed rows; a read-only transaction cannot have
+     *     committed anything
      */
     public static Classification ofError(
             boolean isWrite, Phase phase, SQLException error, @Nullable SQLWarning warnings) {
         if (!isWrite) {
-            return new Classification(Outcome.FAIL, "read nothing: " + told(error));
+            return new Classification(Outcome.FAIL, "the read failed: " + told(error));
         }
         if (phase == Phase.CONNECTING || phase == Phase.BEFORE_FIRST_STATEMENT) {
             return new Classification(Outcome.FAIL, "nothing was sent: " + told(error));
@@ -70,7 +74,7 @@ public final class OutcomeClassifier {
         if (warning.isPresent()) {
             return warning.get();
         }
-        // One unknown thing among the links makes all of it unknown.
+        // If the outcome of any exception in the chain is unknown, the overall outcome is unknown.
         return chain(error).stream()
                 .map(link -> ofLink(phase, link))
                 .filter(classification -> classification.outcome() == Outcome.INFO)
@@ -84,21 +88,22 @@ public final class OutcomeClassifier {
             return new Classification(Outcome.FAIL, "rolled back: " + told(link));
         }
         if (NOT_LET_IN.contains(state) || state.startsWith(INVALID_AUTHORIZATION)) {
-            return new Classification(Outcome.FAIL, "not let in: " + told(link));
+            return new Classification(Outcome.FAIL, "connection rejected: " + told(link));
         }
         if (phase == Phase.IN_TRANSACTION && STATEMENT_FAILED.contains(state)) {
             return new Classification(Outcome.FAIL, "failed before COMMIT: " + told(link));
         }
         if (state.equals(UNIQUE_VIOLATION)) {
-            // Nobody else uses this id: an earlier try of the same write may be in.
-            return new Classification(Outcome.INFO, "the own id is already there: " + told(link));
+            // No other operation uses this ID, so an earlier attempt of the same write may have been committed.
+            return new Classification(Outcome.INFO, "the operation's own ID already exists: " + told(link));
         }
-        return new Classification(Outcome.INFO, "not known: " + told(link));
+        return new Classification(Outcome.INFO, "unknown: " + told(link));
     }
 
     /**
-     * A cancelled wait for standbys ends in success with a warning (src/backend/replication/syncrep.c): committed here, perhaps nowhere
-     * else. Its text may be translated, so every plain warning counts as this one.
+     * Returns an unknown outcome if a warning indicates a cancelled wait for standbys. Such a commit succeeds with a
+     * warning (src/backend/replication/syncrep.c), but may exist only locally. The text may be localized, so every
+     * generic warning is treated as that one.
      */
     private static Optional<Classification> warningOf(boolean isWrite, @Nullable SQLWarning first) {
         if (!isWrite) {
@@ -110,13 +115,13 @@ public final class OutcomeClassifier {
             if (text.contains("synchronous replication")
                     || state.equals(PLAIN_WARNING)
                     || state.equals(ADMIN_SHUTDOWN)) {
-                return Optional.of(new Classification(Outcome.INFO, "perhaps not replicated: " + told(warning)));
+                return Optional.of(new Classification(Outcome.INFO, "possibly not replicated: " + told(warning)));
             }
         }
         return Optional.empty();
     }
 
-    /** The exception with its causes and those that follow it, each once. */
+    /** Returns the exception, its causes and its chained exceptions, each once. */
     private static List<SQLException> chain(SQLException error) {
         List<SQLException> chain = new ArrayList<>();
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());

@@ -1,13 +1,13 @@
 package io.quorate.chaos.outcome;
 
-/** How far a client had come when it was told something. */
+/** How far a client had progressed when it received an error. */
 public enum Phase {
-    /** No session yet. */
+    /** No session has been established yet. */
     CONNECTING,
-    /** A session, over which nothing was sent that could change a row. */
+    /** A session exists, but nothing that could change a row has been sent. */
     BEFORE_FIRST_STATEMENT,
-    /** In a transaction that was begun explicitly; its COMMIT has not been sent. */
+    /** An explicit transaction is open, and its COMMIT has not been sent. */
     IN_TRANSACTION,
-    /** COMMIT was sent, or the statement commits by itself. */
+    /** COMMIT has been sent, or the statement commits implicitly. */
     COMMIT_SENT
 }

@@ -1,6 +1,7 @@
 /**
- * What an answer of JDBC proves about a transaction. Everything else believes it: an error that is taken for a failure, and was none,
- * makes a lost write invisible. Start at {@link io.quorate.chaos.outcome.OutcomeClassifier}.
+ * Determines what a JDBC result proves about a transaction. All checkers rely on this classification: an error that is
+ * wrongly classified as a definite failure would hide a lost write. Start at
+ * {@link io.quorate.chaos.outcome.OutcomeClassifier}.
  */
 @NullMarked
 package io.quorate.chaos.outcome;

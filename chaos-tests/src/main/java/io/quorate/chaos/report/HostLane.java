@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What one host was in the course of a run. Times are ns since the run began.
+ * The roles of one host during a run, for the timeline picture. Times are nanoseconds since the run began.
  *
- * @param leases when it held a valid lease, by its own clock
+ * @param leases the intervals in which the host held a valid lease, by its own clock
  */
 public record HostLane(String host, List<RoleSpan> roles, List<Stretch> leases, List<Fence> fences) {
     public HostLane {
@@ -16,21 +16,23 @@ public record HostLane(String host, List<RoleSpan> roles, List<Stretch> leases, 
         fences = List.copyOf(fences);
     }
 
-    /** What a host can be. */
+    /** The role of a host. */
     public enum Role {
         PRIMARY,
         STANDBY,
         WITNESS,
         DOWN,
-        /** Nobody could tell. */
+        /** The role could not be determined. */
         UNKNOWN
     }
 
     /**
-     * @param epoch absent where it is not known, or is none
+     * An interval in which the host had one role.
+     *
+     * @param epoch the epoch; empty if it is unknown or does not apply
      */
     public record RoleSpan(Stretch when, Role role, OptionalLong epoch) {}
 
-    /** A moment at which PostgreSQL was ended, or kept from serving, because no lease covered it. */
+    /** A moment at which PostgreSQL was killed, or prevented from serving, because the host had no valid lease. */
     public record Fence(long time, String what) {}
 }

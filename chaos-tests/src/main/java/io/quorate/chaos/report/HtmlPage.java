@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** A run on one page that needs nothing from outside; well-formed XML too. */
+/** Renders a run as one self-contained HTML page, which is also well-formed XML. */
 final class HtmlPage {
     private final Run run;
     private final Markup markup = new Markup();
@@ -62,7 +62,7 @@ final class HtmlPage {
                         + count(Outcome.INFO) + " of unknown outcome.");
         int stride = OperationDots.stride(run);
         if (stride > 1) {
-            markup.element("p", "The picture shows one of " + stride + " operations, and all that offend.");
+            markup.element("p", "The picture shows one in " + stride + " operations, and all operations that are part of a violation.");
         }
         markup.close().newLine();
     }
@@ -81,7 +81,7 @@ final class HtmlPage {
         }
         markup.element("span", "lease", "class", "key lease");
         markup.text(
-                " \u25B2 fenced; \u25CF acknowledged, \u25CB unknown, \u2715 failed, by time of begin and latency; shaded: faults");
+                " \u25B2 fenced; \u25CF acknowledged, \u25CB unknown, \u2715 failed, by start time and latency; shaded: faults");
         markup.close().newLine();
     }
 
@@ -173,7 +173,7 @@ final class HtmlPage {
         try (InputStream stream = requireNonNull(HtmlPage.class.getResourceAsStream("report.css"), "report.css")) {
             return "\n" + new String(stream.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read report.css", e);
+            throw new UncheckedIOException("could not read report.css", e);
         }
     }
 }

@@ -3,13 +3,15 @@ package io.quorate.chaos.report;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Writes elements that are closed and texts that are escaped. For one thread. */
+/** Builds markup with balanced elements and escaped text. Not thread-safe. */
 final class Markup {
     private final StringBuilder text = new StringBuilder();
     private final Deque<String> open = new ArrayDeque<>();
 
     /**
-     * @param attributes names and values by turns
+     * Opens an element.
+     *
+     * @param attributes alternating attribute names and values
      */
     Markup open(String tag, String... attributes) {
         tag(tag, attributes);
@@ -18,7 +20,7 @@ final class Markup {
         return this;
     }
 
-    /** Ends what was opened last. */
+    /** Closes the most recently opened element. */
     Markup close() {
         text.append("</").append(open.pop()).append(">");
         return this;
@@ -34,12 +36,12 @@ final class Markup {
         return this;
     }
 
-    /** An element with nothing but a text. */
+    /** Writes an element that contains only text. */
     Markup element(String tag, String content, String... attributes) {
         return open(tag, attributes).text(content).close();
     }
 
-    /** An element without content, of those that HTML closes itself or that belong to SVG. */
+    /** Writes a self-closing element, which must be an HTML void element or an SVG element. */
     Markup empty(String tag, String... attributes) {
         tag(tag, attributes);
         text.append("/>");
@@ -63,7 +65,7 @@ final class Markup {
                 case '<' -> escaped.append("&lt;");
                 case '>' -> escaped.append("&gt;");
                 case '"' -> escaped.append("&quot;");
-                // No text of XML may contain control characters.
+                // XML text must not contain control characters.
                 default -> escaped.append(c < ' ' && c != '\n' && c != '\t' ? '\uFFFD' : c);
             }
         }
@@ -73,7 +75,7 @@ final class Markup {
     @Override
     public String toString() {
         if (!open.isEmpty()) {
-            throw new IllegalStateException("not closed: " + open);
+            throw new IllegalStateException("unclosed elements: " + open);
         }
         return text.toString();
     }

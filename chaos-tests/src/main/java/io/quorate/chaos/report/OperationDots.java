@@ -11,7 +11,10 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Operations by when they began, how long they took and what became of them. Those that offend have an anchor and are always there. */
+/**
+ * Plots operations by start time, latency and outcome. Operations that are part of a violation are always drawn and
+ * have an anchor.
+ */
 final class OperationDots {
     static final int MOST = 10_000;
     private static final int TOLD = 120;
@@ -32,7 +35,7 @@ final class OperationDots {
                 .collect(Collectors.toSet());
     }
 
-    /** Of how many operations one is shown. */
+    /** Returns the sampling interval: one in this many operations is drawn. */
     static int stride(Run run) {
         return (run.history().attempts().size() + MOST - 1) / MOST;
     }

@@ -3,10 +3,10 @@ package io.quorate.chaos.report;
 import java.util.Locale;
 
 /**
- * Where times and latencies are in the picture, in its own units.
+ * Maps times and latencies to the coordinates of the picture.
  *
- * @param duration of the run, ns, more than 0
- * @param top of the field of operations
+ * @param duration the length of the run in nanoseconds, which must be positive
+ * @param top the upper edge of the area for operations
  */
 record Plane(long duration, int top) {
     static final int LEFT = 90;
@@ -14,7 +14,7 @@ record Plane(long duration, int top) {
     static final int RIGHT = LEFT + WIDTH;
     static final int FIELD = 240;
 
-    /** From 0.1 ms to 100 s. */
+    /** The latency axis covers 0.1 ms to 100 s. */
     private static final int DECADES = 6;
 
     private static final double SHORTEST = 1e5;
@@ -27,13 +27,16 @@ record Plane(long duration, int top) {
         return top + FIELD;
     }
 
-    /** Latencies out of range are at its edges. */
+    /** Returns the vertical position of a latency. Values outside the range are clamped to its edges. */
     double y(long latency) {
         double decades = Math.log10(Math.max((double) latency, SHORTEST) / SHORTEST);
         return bottom() - FIELD * Math.min(decades, DECADES) / DECADES;
     }
 
-    /** The distance of marks on the time axis, ns: 1, 2 or 5 by a power of ten, so that there are about ten. */
+    /**
+     * Returns the distance between ticks on the time axis in nanoseconds: 1, 2 or 5 times a power of ten, chosen to
+     * give about ten ticks.
+     */
     long tick() {
         long tick = 1_000_000;
         for (int i = 0; duration / tick > 12; i++) {

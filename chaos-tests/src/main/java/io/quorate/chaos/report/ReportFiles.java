@@ -5,15 +5,17 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Leaves {@code results.json} and {@code report.html} beside the history of a run. */
+/** Writes {@code results.json} and {@code report.html} next to the history of a run. */
 public final class ReportFiles {
-    /** For programs: {@link ResultsTable} reads it. */
+    /** The machine-readable results, which {@link ResultsTable} reads. */
     public static final String RESULTS = "results.json";
 
     private ReportFiles() {}
 
     /**
-     * @param directory made if it is not there
+     * Writes both report files.
+     *
+     * @param directory the target directory, which is created if necessary
      */
     public static void write(Path directory, Run run) {
         try {
@@ -21,7 +23,7 @@ public final class ReportFiles {
             Files.writeString(directory.resolve(RESULTS), ResultsJson.of(run));
             Files.writeString(directory.resolve("report.html"), HtmlPage.of(run));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot write the report to " + directory, e);
+            throw new UncheckedIOException("could not write the report to " + directory, e);
         }
     }
 }

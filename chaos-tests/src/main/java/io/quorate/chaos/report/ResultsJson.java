@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The results for programs. Times are ms since the run began; what is absent is not known. */
+/** Renders the results of a run as JSON. Times are milliseconds since the run began, and unknown values are omitted. */
 final class ResultsJson {
     private static final ObjectMapper MAPPER = new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
 
@@ -34,7 +34,7 @@ final class ResultsJson {
         try {
             return MAPPER.writeValueAsString(json) + "\n";
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("not to be written as JSON: " + json, e);
+            throw new IllegalStateException("could not write the results as JSON: " + json, e);
         }
     }
 

@@ -13,7 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Results of several runs in one table of Markdown, a line for each fault. Reads what {@link ReportFiles} has written. */
+/**
+ * Combines the results of several runs into one Markdown table, with a row for each fault. It reads the files that
+ * {@link ReportFiles} writes.
+ */
 public final class ResultsTable {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final String HEAD = """
@@ -23,12 +26,16 @@ public final class ResultsTable {
 
     private ResultsTable() {}
 
-    /** @throws UncheckedIOException when a file cannot be read or written */
+    /**
+     * Writes the table for the given result files.
+     *
+     * @throws UncheckedIOException if a file cannot be read or written
+     */
     public static void write(Path table, List<Path> results) {
         try {
             Files.writeString(table, of(results));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot write " + table, e);
+            throw new UncheckedIOException("could not write " + table, e);
         }
     }
 
@@ -40,7 +47,7 @@ public final class ResultsTable {
                         .collect(Collectors.joining());
     }
 
-    /** Of one run. */
+    /** Reads the verdict of one run from its result file. */
     public static Verdict verdict(Path results) {
         return Verdict.valueOf(read(results).path("verdict").asText());
     }
@@ -49,11 +56,11 @@ public final class ResultsTable {
         try {
             return MAPPER.readTree(results.toFile());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read " + results, e);
+            throw new UncheckedIOException("could not read " + results, e);
         }
     }
 
-    /** What belongs to the run is on its first line. */
+    /** Returns the rows for one run. The columns that describe the whole run are filled only in its first row. */
     private static Stream<String> lines(JsonNode run) {
         JsonNode operations = run.path("operations");
         String first = "| " + run.path("scenario").asText() + " | "

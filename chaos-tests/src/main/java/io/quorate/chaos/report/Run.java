@@ -6,10 +6,10 @@ import io.quorate.chaos.history.History;
 import java.util.List;
 
 /**
- * Everything that is told of a run.
+ * All data that is reported about a run.
  *
- * @param seed with which it can be repeated
- * @param hosts in the order in which they are shown
+ * @param seed the random seed with which the run can be repeated
+ * @param hosts the hosts, in display order
  */
 public record Run(String scenario, long seed, History history, List<CheckResult> results, List<HostLane> hosts) {
     public Run {
@@ -17,7 +17,7 @@ public record Run(String scenario, long seed, History history, List<CheckResult>
         hosts = List.copyOf(hosts);
     }
 
-    /** That of the worst checker; unknown if nobody checked anything. */
+    /** Returns the worst verdict of any checker, or UNKNOWN if no checker ran. */
     public Verdict verdict() {
         if (results.stream().anyMatch(result -> result.verdict() == Verdict.INVALID)) {
             return Verdict.INVALID;

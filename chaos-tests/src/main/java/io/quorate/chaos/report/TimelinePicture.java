@@ -8,7 +8,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** Hosts as lanes, faults as shades over them, and below the operations on the same axis of time. */
+/**
+ * Draws the timeline of a run: hosts as lanes, faults as shaded areas over them, and below them the operations on the
+ * same time axis.
+ */
 final class TimelinePicture {
     private static final int LANE = 40;
     private static final int FAULT_ROWS = 3;
@@ -16,7 +19,7 @@ final class TimelinePicture {
     private static final int HEAD = FAULT_ROWS * FAULT_ROW + 8;
     private static final int GAP = 16;
     private static final int FOOT = 24;
-    /** Narrower spans have no room for a number. */
+    /** The narrowest span that can show an epoch number. */
     private static final double ROOM_FOR_EPOCH = 16;
 
     private final Run run;
@@ -43,7 +46,7 @@ final class TimelinePicture {
                         "role",
                         "img",
                         "aria-label",
-                        "Hosts, faults and operations in the course of the run")
+                        "Hosts, faults and operations during the run")
                 .newLine();
         drawFaults();
         List<HostLane> hosts = run.hosts();

@@ -1,6 +1,6 @@
 /**
- * Shows a run to people and to programs: one page without anything from outside, and {@code results.json}. Draws what it is given and
- * judges nothing. Start at {@link io.quorate.chaos.report.ReportFiles}.
+ * Reports a run as a self-contained HTML page and as {@code results.json}. This package only renders its input and
+ * checks nothing. Start at {@link io.quorate.chaos.report.ReportFiles}.
  */
 @NullMarked
 package io.quorate.chaos.report;

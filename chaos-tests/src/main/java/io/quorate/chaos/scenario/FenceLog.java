@@ -16,12 +16,16 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 
 /**
- * When the guards of each host ended PostgreSQL, by their own logs, for the picture. They tell the time since this machine was booted,
- * which all containers share. A log ends with its host: {@link #look} is to be called when all of them run.
+ * Collects from the guard logs when the guards of each host killed PostgreSQL, for the timeline picture. The logs use
+ * the time since the test machine booted, which all containers share. A log is lost when its host stops, so
+ * {@link #look} must be called while all hosts are running.
  */
 final class FenceLog {
 
-    /** One guard is over with its work long before it can have more. */
+    /**
+     * Two entries of one guard that are closer than this are the same event. A guard finishes fencing long before it
+     * can fence again.
+     */
     private static final Duration SAME = Duration.ofMillis(500);
 
     private static final Duration UNIT = Duration.ofMillis(10);
@@ -51,13 +55,13 @@ final class FenceLog {
                     .forEach(fenced -> {
                         long units = bootTime - Long.parseLong(fenced.group(2));
                         Fence fence = new Fence(
-                                now - UNIT.multipliedBy(units).toNanos(), fenced.group(1) + ": the lease was over");
+                                now - UNIT.multipliedBy(units).toNanos(), fenced.group(1) + ": the lease had expired");
                         add(host, fence);
                     });
         }
     }
 
-    /** Each is seen in every look, at about the same time. */
+    /** Adds the event unless it is already known. Every poll finds each event again, with a slightly different time. */
     private void add(String host, Fence fence) {
         List<Fence> known = fences.computeIfAbsent(host, name -> new ArrayList<>());
         boolean isKnown = known.stream()
@@ -72,13 +76,13 @@ final class FenceLog {
         return List.copyOf(fences.getOrDefault(host, List.of()));
     }
 
-    /** In 10 ms: proc(5), "uptime". */
+    /** Returns the time since boot in units of 10 ms (see "uptime" in proc(5)). */
     private static long bootTime() {
         try {
             String seconds = Files.readString(Path.of("/proc/uptime")).split(" ", 2)[0];
             return Math.round(Double.parseDouble(seconds) * 100);
         } catch (IOException e) {
-            throw new UncheckedIOException("no uptime", e);
+            throw new UncheckedIOException("could not read /proc/uptime", e);
         }
     }
 }

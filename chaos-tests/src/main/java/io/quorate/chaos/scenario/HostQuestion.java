@@ -9,7 +9,7 @@ import io.quorate.chaos.workload.Schema;
 import java.util.List;
 import java.util.Optional;
 
-/** Asks a host's PostgreSQL on the host itself, as its superuser: no network is in between. */
+/** Queries each host's PostgreSQL locally as the superuser, so that the network is not involved. */
 final class HostQuestion {
     private static final String WHO = "SELECT pg_is_in_recovery(), CASE WHEN pg_is_in_recovery()"
             + " THEN (SELECT received_tli FROM pg_stat_wal_receiver)"
@@ -49,7 +49,7 @@ final class HostQuestion {
     }
 
     private static Answer ask(Host host, String first, String second) {
-        // Line 5 of postmaster.pid is the directory of the socket (manual, "Database File Layout").
+        // Line 5 of postmaster.pid is the socket directory (see "Database File Layout" in the PostgreSQL manual).
         return host.execAsAccount(
                 "sh",
                 "-c",

@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What every run is judged by. Bounds of time are for busy machines: what was measured is exported, not asserted. */
+/**
+ * Runs the checkers that every run must pass. The time bounds allow for busy machines; the measured values are
+ * exported, not asserted.
+ */
 public final class Judgement {
     private static final Duration LONGEST_GAP = Duration.ofSeconds(5);
 
@@ -50,7 +53,10 @@ public final class Judgement {
         return checkers.stream().map(checker -> checker.check(history)).toList();
     }
 
-    /** With eager failover the old lease was last renewed before the successor's first commit, so it expires within one duration after that. */
+    /**
+     * Returns the fencing checker for the plan. With eager failover, the old lease was last renewed before the
+     * successor's first commit, so it expires within one lease duration after that.
+     */
     static FencingChecker fencing(Plan plan) {
         Set<String> suspending = plan.strikes().stream()
                 .map(Strike::nemesis)

@@ -19,7 +19,10 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 
-/** Asks the agents all through a run what each host is, for the picture; verdicts do not depend on it. On a thread of its own. */
+/**
+ * Polls the agents throughout a run for the role of each host, on its own thread. The result is used only for the
+ * timeline picture, not for verdicts.
+ */
 final class LaneWatch implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final Duration END = Duration.ofSeconds(10);
@@ -105,12 +108,12 @@ final class LaneWatch implements AutoCloseable {
         }
     }
 
-    /** To be called when every host runs: looks for what a host forgets when it ends. */
+    /** Collects the guard logs, which are lost when a host stops. This must be called while all hosts are running. */
     void lookAtFences() {
         fences.look();
     }
 
-    /** What was seen, by host. */
+    /** Stops polling, and returns the observations for each host. */
     List<HostLane> end() {
         close();
         lookAtFences();

@@ -13,36 +13,36 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a run does, one fault after the other.
+ * The sequence of faults that a run injects.
  *
- * @param name for people and file names
- * @param shape of the lab that it takes
- * @param seed decides what the plan leaves open: targets, moments, operations
- * @param longestOutage for which a fault may keep clients from writing
- * @param hasSustainedWrites bulk writes run before and during all faults, and no node may be cloned
+ * @param name the name for reports and file names
+ * @param shape the lab configuration that the plan needs
+ * @param seed the random seed for everything that the plan leaves open: targets, timing and operations
+ * @param longestOutage the longest time that a fault may prevent clients from writing
+ * @param hasSustainedWrites true if bulk writes run before and during all faults, and no node may be cloned
  */
 public record Plan(
         String name, Shape shape, long seed, List<Strike> strikes, Duration longestOutage, boolean hasSustainedWrites) {
-    /** For busy machines: what was measured is exported, not asserted. */
+    /** The outage limit, which allows for busy machines. The measured values are exported, not asserted. */
     private static final Duration RECOVERY = Duration.ofSeconds(90);
 
-    /** Of one failover, with as much again for a busy machine: an ordinary act may cost no more. */
+    /** The time of one failover, doubled for a busy machine. An ordinary DBA action must not cause a longer outage. */
     private static final Duration FAILOVER = Duration.ofSeconds(15);
 
-    /** Acts of one plan, so that each has a history that a person can read. */
+    /** The number of DBA actions in one plan, which keeps each history short enough to read. */
     static final int ACTS = 20;
 
-    /** Until all that follows from a host's loss has happened. */
+    /** The time after which all consequences of losing a host have occurred. */
     private static final Duration LOSS = Duration.ofSeconds(10);
 
-    /** Longest hold of a random fault: twice the default lease and what follows it. */
+    /** The longest duration of a random fault: twice the default lease, plus the time for the failover that follows. */
     private static final int LONGEST_SECONDS = 15;
 
     public Plan {
         strikes = List.copyOf(strikes);
     }
 
-    /** These faults, each for so long, on three hosts. */
+    /** Returns a plan that injects the given faults in turn on three hosts, each for the given time. */
     public static Plan of(long seed, Duration hold, String... faults) {
         List<Strike> strikes = Stream.of(faults)
                 .map(fault -> new Strike(Nemeses.named(fault), hold))
@@ -56,7 +56,7 @@ public record Plan(
                 false);
     }
 
-    /** Faults of all kinds, on three hosts. */
+    /** Returns a plan with random faults of all kinds, on three hosts. */
     public static Plan random(long seed, int count) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Nemesis> all = Nemeses.suiting(Shape.THREE);
@@ -69,11 +69,11 @@ public record Plan(
     }
 
     /**
-     * Days of a DBA, one after the other.
+     * Returns the plans for consecutive simulated DBA days.
      *
-     * @param count of acts
-     * @param losesHost after each act a host is lost
-     * @param wanted names of acts; those that have none of it are left out
+     * @param count the total number of actions
+     * @param losesHost true to lose a host after each action
+     * @param wanted selects actions by name; an action whose name contains no match is left out
      */
     public static List<Plan> days(long seed, int count, boolean losesHost, Pattern wanted) {
         List<Strike> strikes =
@@ -92,7 +92,7 @@ public record Plan(
         return days;
     }
 
-    /** The same on another lab. */
+    /** Returns the same plan for another lab configuration. */
     public Plan on(String shapeName, Shape other) {
         return new Plan(shapeName + ": " + name, other, seed, strikes, longestOutage, hasSustainedWrites);
     }
@@ -102,7 +102,7 @@ public record Plan(
         return new Plan("sustained writes: " + name, Shape.WITH_SPREAD_CHECKPOINTS, seed, strikes, longestOutage, true);
     }
 
-    /** The name as the name of a directory. */
+    /** Returns the plan's name and seed in a form that is usable as a directory name. */
     public String directory() {
         return name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-") + "-" + seed;
     }

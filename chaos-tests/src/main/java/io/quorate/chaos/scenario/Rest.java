@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
-/** What every host says when nobody writes any more. Standbys are given time to replay what they have received. */
+/**
+ * Collects the final report of every host after all writes have stopped. Standbys are given time to replay the WAL that
+ * they have received.
+ */
 final class Rest {
     private static final Duration REPLAY = Duration.ofSeconds(30);
     private static final Duration PAUSE = Duration.ofMillis(500);
@@ -30,7 +33,10 @@ final class Rest {
         return reports;
     }
 
-    /** A standby connects anew whenever the primary changes whom its commits wait for, which it does some seconds after one has come back. */
+    /**
+     * Returns true if all data nodes have the same content and every standby is streaming. A standby reconnects
+     * whenever the primary changes its synchronous standbys, which happens a few seconds after a node has returned.
+     */
     static boolean haveSettled(List<NodeReport> reports) {
         return areAlike(reports)
                 && reports.stream()

@@ -32,19 +32,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of a plan on a lab that stands: clients begin, one fault after the other strikes and is healed, clients end, everything is read
- * once more and compared. The lab stands again afterwards, unless the verdict says otherwise. For one thread.
+ * Runs one plan on a healthy lab. The clients start, each fault is injected and healed in turn, the clients stop, and
+ * all data is read once more and compared. The lab is healthy again afterwards, unless the verdict says otherwise. Not
+ * thread-safe.
  */
 public final class ScenarioRun {
     static final Duration STANDS = Duration.ofMinutes(4);
-    /** There is something to lose when the first fault strikes. */
+    /** How long clients write before the first fault, so that there is data to lose. */
     private static final Duration FIRST_WRITES = Duration.ofSeconds(2);
-    /** After the faults, for the checkers of what a cluster does that stands. */
+    /** The fault-free period after the faults, for the checkers that test a healthy cluster. */
     private static final Duration CALM = Duration.ofSeconds(6);
-    /** A fault meets every moment between two renewals of the lease: it waits up to as long before it strikes. */
+    /**
+     * The lease renewal interval. Each fault is delayed randomly by up to this time, so that faults hit every point
+     * between two renewals.
+     */
     private static final Duration RENEWAL = Duration.ofSeconds(1);
 
-    /** Covers the wait for a timed checkpoint and its duration, with the parameters of a plan with sustained writes. */
+    /**
+     * The time to wait for a timed checkpoint to start and finish, with the parameters of a plan with sustained writes.
+     */
     private static final Duration SPREAD_CHECKPOINT = Duration.ofSeconds(60);
 
     /** The size of four WAL segments. */
@@ -60,11 +66,11 @@ public final class ScenarioRun {
     private final List<String> objections = new ArrayList<>();
 
     /**
-     * What a run leaves to be judged.
+     * The data that a run produces for the checkers.
      *
-     * @param objections of the faults themselves, as {@link Injection} has them
-     * @param calm when the cluster stood and nothing was broken
-     * @param lanes what each host said that it was
+     * @param objections the problems that the faults themselves reported through their {@link Injection}
+     * @param calm the periods in which the cluster was healthy and no fault was active
+     * @param lanes the roles that each host reported
      */
     public record Remains(
             Plan plan,
@@ -74,22 +80,31 @@ public final class ScenarioRun {
             List<Stretch> calm,
             List<HostLane> lanes) {}
 
-    /** @param parent where the run's own directory is made */
+    /**
+     * Prepares a run.
+     *
+     * @param parent the directory in which the run's own directory is created
+     */
     public ScenarioRun(Lab lab, Plan plan, Path parent) {
         this.lab = lab;
         this.plan = plan;
         this.directory = parent.resolve(plan.directory());
-        // With the name: not all plans of a tier, which have one seed, strike at the same moment.
+        // Mix in the name, so that the plans of a tier, which share one seed, do not all inject faults at the same
+        // moments.
         this.random = new SplittableRandom(plan.seed() + plan.name().hashCode());
         this.watch = new Watch(lab);
         try {
             Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create " + directory, e);
+            throw new UncheckedIOException("could not create " + directory, e);
         }
     }
 
-    /** @throws InfrastructureException when there can be no verdict; every fault is ended then, too */
+    /**
+     * Runs the plan.
+     *
+     * @throws InfrastructureException if no verdict is possible; all faults are healed in that case too
+     */
     public Remains run() {
         try {
             return judgeable();
@@ -100,8 +115,8 @@ public final class ScenarioRun {
     }
 
     private Remains judgeable() {
-        LOG.atInfo().addKeyValue("seed", plan.seed()).addKeyValue("plan", plan).log("a run begins");
-        ClusterStatus before = watch.require("a cluster that stands", STANDS, Watch::isWhole);
+        LOG.atInfo().addKeyValue("seed", plan.seed()).addKeyValue("plan", plan).log("starting a run");
+        ClusterStatus before = watch.require("a healthy cluster", STANDS, Watch::isWhole);
         Route toPrimary = Route.toPrimary(lab.clients().get(0));
         String password = lab.applicationPassword();
         Schema.make(toPrimary, password);
@@ -166,7 +181,7 @@ public final class ScenarioRun {
         }
     }
 
-    /** Some seconds without a fault, in which writes are to be acknowledged. */
+    /** Waits a few seconds without a fault, in which writes must be acknowledged, and returns that interval. */
     private static Stretch calm(Recorder recorder) {
         long from = recorder.now();
         pause(CALM);
@@ -180,7 +195,7 @@ public final class ScenarioRun {
     }
 
     private void strike(int id, Strike strike, Recorder recorder) {
-        ClusterStatus now = watch.require("a cluster that stands", STANDS, Watch::isWhole);
+        ClusterStatus now = watch.require("a healthy cluster", STANDS, Watch::isWhole);
         pause(Duration.ofMillis(random.nextLong(RENEWAL.toMillis())));
         Scene scene = new Scene(
                 lab, now.getPrimary(), now.getLease().getEpoch(), now.getCoordinator(), random.split(), recorder);
@@ -196,7 +211,7 @@ public final class ScenarioRun {
         Fault fault = new Fault(
                 id, planned.name(), Fault.Stage.INJECT, planned.keepsMajority(), injection.targets(), Optional.empty());
         recorder.nemesis(fault);
-        LOG.atInfo().addKeyValue("targets", injection.targets()).log("{} strikes", strike);
+        LOG.atInfo().addKeyValue("targets", injection.targets()).log("injected {}", strike);
         try {
             pause(strike.hold());
         } finally {

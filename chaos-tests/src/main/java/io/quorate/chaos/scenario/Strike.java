@@ -6,12 +6,12 @@ import java.time.Duration;
 /**
  * One fault of a plan.
  *
- * @param hold for how long it lasts
+ * @param hold how long the fault lasts
  */
 public record Strike(Nemesis nemesis, Duration hold) {
     public Strike {
         if (hold.isNegative() || hold.isZero()) {
-            throw new IllegalArgumentException(nemesis.name() + " lasts longer than nothing, not " + hold);
+            throw new IllegalArgumentException("the duration of " + nemesis.name() + " must be positive, but is " + hold);
         }
     }
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
-/** Waits for what a cluster says of itself. */
+/** Waits for the cluster status to meet a condition. */
 final class Watch {
     private static final Duration PAUSE = Duration.ofMillis(300);
 
@@ -20,7 +20,10 @@ final class Watch {
         this.lab = lab;
     }
 
-    /** One primary, every standby streaming, everybody heard of, its epoch established where acknowledgements count on that. */
+    /**
+     * Returns true if there is one primary, every standby is streaming and every node is reachable, and, unless
+     * durability is async, the epoch is established with a synchronous standby.
+     */
     static boolean isWhole(ClusterStatus status) {
         return ClusterHealth.of(status) == ClusterHealth.HEALTHY
                 && (status.getSettings().getDurability() == Durability.DURABILITY_ASYNC || isEstablished(status));
@@ -31,7 +34,7 @@ final class Watch {
                 && status.getSync().getMembersCount() > 0;
     }
 
-    /** Nothing if it has not come to that within the time. */
+    /** Returns the first status that meets the condition, or empty if there is none within the limit. */
     Optional<ClusterStatus> await(Duration limit, Predicate<ClusterStatus> wish) {
         long end = System.nanoTime() + limit.toNanos();
         while (true) {
@@ -43,10 +46,14 @@ final class Watch {
         }
     }
 
-    /** @throws InfrastructureException with the state, when it has not come to that */
+    /**
+     * Returns the first status that meets the condition.
+     *
+     * @throws InfrastructureException if there is none within the limit; the message contains the current status
+     */
     ClusterStatus require(String what, Duration limit, Predicate<ClusterStatus> wish) {
         return await(limit, wish)
                 .orElseThrow(() -> new InfrastructureException(
-                        what + " did not come within " + limit.toSeconds() + " s; the cluster says " + lab.status()));
+                        "timed out waiting for " + what + " after " + limit.toSeconds() + " s; the cluster status is " + lab.status()));
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Whole runs: a plan of faults, clients that go on meanwhile, and verdicts over what they were told. Start reading at
- * {@link io.quorate.chaos.scenario.ScenarioRun}.
+ * Runs complete scenarios: a plan of faults, clients that keep working meanwhile, and verdicts on the responses that
+ * they received. Start reading at {@link io.quorate.chaos.scenario.ScenarioRun}.
  */
 @NullMarked
 package io.quorate.chaos.scenario;

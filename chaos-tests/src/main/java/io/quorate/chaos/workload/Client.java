@@ -8,10 +8,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One strictly sequential client on a thread of its own: an operation, its answer, a pause, the next one. */
+/**
+ * One strictly sequential client on its own thread. It runs an operation, waits for the response, pauses, and runs the
+ * next one.
+ */
 final class Client implements AutoCloseable {
     private static final Duration END = Duration.ofSeconds(40);
-    /** Before it connects anew, as a pool of connections does: with all hosts on one machine a storm of logins would starve them. */
+    /**
+     * The delay before reconnecting, as in a connection pool. All hosts share one machine, so a storm of logins would
+     * starve them.
+     */
     private static final Duration RECONNECT = Duration.ofMillis(300);
 
     private final int number;
@@ -23,7 +29,11 @@ final class Client implements AutoCloseable {
     private volatile boolean isEnding;
     private volatile @Nullable RuntimeException failure;
 
-    /** @param number from 0 to the recorder's concurrency - 1, nobody else's */
+    /**
+     * Creates a client.
+     *
+     * @param number a unique number from 0 to the recorder's concurrency - 1
+     */
     Client(int number, Recorder recorder, Session session, Supplier<Operation> operations, Duration pause) {
         this.number = number;
         this.recorder = recorder;
@@ -51,7 +61,7 @@ final class Client implements AutoCloseable {
         }
     }
 
-    /** One operation, from its invocation to its completion. */
+    /** Runs one operation, and records its invocation and completion. */
     static void once(int number, Recorder recorder, Session session, Operation operation) {
         ProcessId process = recorder.process(number);
         recorder.invoke(process, operation);
@@ -63,15 +73,16 @@ final class Client implements AutoCloseable {
         }
     }
 
-    /** It takes no new operation. */
+    /** Stops the client from starting new operations. */
     void end() {
         isEnding = true;
     }
 
     /**
-     * Waits until its last operation has been answered.
+     * Waits until the client's last operation has completed.
      *
-     * @throws IllegalStateException when it has not, or has ended by itself: a bug of the harness
+     * @throws IllegalStateException if it does not complete in time, or the client has failed, which is a bug in the
+     *     harness
      */
     @Override
     public void close() {
@@ -82,10 +93,10 @@ final class Client implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         if (thread.isAlive()) {
-            throw new IllegalStateException(thread.getName() + " has not ended within " + END);
+            throw new IllegalStateException(thread.getName() + " did not stop within " + END);
         }
         if (failure != null) {
-            throw new IllegalStateException(thread.getName() + " has failed", failure);
+            throw new IllegalStateException(thread.getName() + " failed", failure);
         }
     }
 }

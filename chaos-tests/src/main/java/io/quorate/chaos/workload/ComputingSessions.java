@@ -51,7 +51,7 @@ public final class ComputingSessions implements AutoCloseable {
             return sessions;
         } catch (CompletionException e) {
             sessions.close();
-            throw new InfrastructureException("cannot open " + count + " sessions on " + host.name(), e);
+            throw new InfrastructureException("could not open " + count + " sessions on " + host.name(), e);
         } finally {
             threads.shutdown();
         }
@@ -66,7 +66,7 @@ public final class ComputingSessions implements AutoCloseable {
                 byBackend.put(row.getLong(1), connection);
             }
         } catch (SQLException e) {
-            throw new InfrastructureException("cannot open computing session " + (byBackend.size() + 1), e);
+            throw new InfrastructureException("could not open computing session " + (byBackend.size() + 1), e);
         }
     }
 

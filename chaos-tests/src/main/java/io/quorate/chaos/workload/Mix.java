@@ -9,10 +9,16 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 
-/** Draws what a client does next. Elements are used once in a run, whoever draws them. For one thread; the counter is shared. */
+/**
+ * Generates a client's random operations. Each element is used only once in a run, across all clients. Not thread-safe,
+ * except for the shared element counter.
+ */
 final class Mix {
     private static final int LISTS = 6;
-    /** A list that grows for ever would make every append slower: after so many elements another takes its place. */
+    /**
+     * The number of elements after which a list is replaced by a new one, because an ever-growing list would make every
+     * append slower.
+     */
     private static final int LIST_LENGTH = 200;
 
     private static final int STEPS = 3;
@@ -60,7 +66,7 @@ final class Mix {
         return new Operation.Transaction(steps);
     }
 
-    /** Of every list that there can be when so many elements have been drawn. */
+    /** Returns a transaction that reads every list that can exist after the given number of elements. */
     static Operation readOfLists(long elements) {
         long lists = (generation(elements) + 1) * LISTS;
         return new Operation.Transaction(LongStream.range(0, lists)

@@ -4,21 +4,21 @@ import io.quorate.chaos.lab.ClientPlace;
 import java.util.Optional;
 
 /**
- * A client's way to the database.
+ * The path by which a client connects to the database.
  *
- * @param place where it sits
- * @param host whose server it asks, whatever that is; absent for whichever is the primary
+ * @param place the machine that the client connects from
+ * @param host the host to connect to, whatever its role; empty to connect to the current primary
  */
 public record Route(ClientPlace place, Optional<String> host) {
     static final String DATABASE = "app";
     static final String ROLE = "app";
 
-    /** As an application's own: it names all hosts, and pgjdbc finds the one that takes writes. */
+    /** Returns the route that an application uses: it lists all hosts, and pgjdbc finds the primary. */
     public static Route toPrimary(ClientPlace place) {
         return new Route(place, Optional.empty());
     }
 
-    /** To one server. */
+    /** Returns a route to one specific server. */
     public static Route direct(ClientPlace place, String host) {
         return new Route(place, Optional.of(host));
     }
@@ -29,7 +29,7 @@ public record Route(ClientPlace place, Optional<String> host) {
                         + "?targetServerType=primary&hostRecheckSeconds=0");
     }
 
-    /** For lists of clients. */
+    /** Describes the route for lists of clients. */
     public String text() {
         return place.name() + " to " + host.orElse("the primary");
     }

@@ -7,9 +7,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 
-/** The tables, made anew for every run. */
+/** The tables of the workload, which are re-created for every run. */
 public final class Schema {
-    /** Every table's content, for a digest; the same text on every node with the same content. */
+    /** Computes a digest of the content of all tables, which is equal on all nodes that have the same content. */
     public static final String DIGEST = "SELECT md5("
             + "coalesce((SELECT string_agg(t::text, ';' ORDER BY id) FROM set_element t), '') || '/' ||"
             + "coalesce((SELECT string_agg(t::text, ';' ORDER BY key) FROM list t), '') || '/' ||"
@@ -36,13 +36,13 @@ public final class Schema {
 
     private Schema() {}
 
-    /** Over a route to the primary. */
+    /** Creates the tables over a route to the primary. */
     public static void make(Route route, String password) {
         try (Connection connection = DriverManager.getConnection(route.url(), Route.ROLE, password);
                 Statement statement = connection.createStatement()) {
             statement.execute(String.join("; ", STATEMENTS));
         } catch (SQLException e) {
-            throw new InfrastructureException("the tables cannot be made", e);
+            throw new InfrastructureException("could not create the tables", e);
         }
     }
 }

@@ -16,34 +16,43 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's connection, made when it is needed and thrown away after every failure; but whoever wants this one server goes on when a
- * standby has refused to write. For one thread.
+ * One client's connection, which is opened on demand and discarded after every failure. As an exception, a connection
+ * to one specific server is kept when a standby rejects a write. Not thread-safe.
  */
 final class Session implements AutoCloseable {
-    /** Longer than a failover takes: a client that gives up earlier learns less. */
+    /**
+     * The response timeout. It is longer than a failover, because a client that gives up earlier learns less about the
+     * outcome.
+     */
     private static final int ANSWER_SECONDS = 12;
 
-    /** An overloaded server accepts no new connection, so the client that looks for a late fence keeps its connection for as long as it can. */
+    /**
+     * The timeout for a local commit. An overloaded server accepts no new connections, so the client that checks for
+     * late fencing keeps its connection as long as it can.
+     */
     private static final int LOCAL_COMMIT_MILLISECONDS = 30_000;
 
-    /** So that a client soon turns to another host. */
+    /** The connection timeout, which is short so that a client soon tries another host. */
     private static final int CONNECT_SECONDS = 2;
 
     private static final int PATIENT_SECONDS = 20;
-    /** Of a write, and of SERIALIZABLE. */
+    /** The SQLSTATEs with which a standby rejects a write and SERIALIZABLE. */
     private static final Set<String> REFUSALS_OF_STANDBYS = Set.of("25006", "0A000");
 
     private final Route route;
     private final String password;
     private final int connectSeconds;
     private @Nullable Connection connection;
-    /** Until it has said otherwise: a session outlives a promotion, and no other change of what its server is. */
+    /**
+     * True until the server has reported that it is not in recovery. A session survives a promotion, but no other
+     * change of its server's role.
+     */
     private boolean mayBeStandby = true;
 
     /**
-     * What came of an operation.
+     * The result of an operation.
      *
-     * @param found the operation with what was read; of use only with {@link Outcome#OK}
+     * @param found the operation with the values that it read; meaningful only for {@link Outcome#OK}
      */
     record Result(Classification classification, Operation found, Optional<Stamp> stamp) {}
 
@@ -57,7 +66,10 @@ final class Session implements AutoCloseable {
         this.connectSeconds = connectSeconds;
     }
 
-    /** For when all hosts are well, and a busy machine is no reason to know less. */
+    /**
+     * Returns a session with a long connection timeout, for use when all hosts are healthy and a busy machine must not
+     * cause a failure.
+     */
     static Session patient(Route route, String password) {
         return new Session(route, password, PATIENT_SECONDS);
     }
@@ -88,13 +100,13 @@ final class Session implements AutoCloseable {
             Sql sql = new Sql(open);
             open.setTransactionIsolation(isolation(operation, open, sql));
             phase = Phase.IN_TRANSACTION;
-            // Who reads is asked first: a standby that is promoted meanwhile has read as a standby.
+            // Take the stamp of a read first: a standby that is promoted in the meantime has still read as a standby.
             Optional<Stamp> reader = operation.isWrite() ? Optional.empty() : Optional.of(sql.stamp());
             Operation found = operation.accept(sql);
             Stamp stamp = reader.isPresent() ? reader.get() : sql.stamp();
             boolean isWrite = found.isWrite();
             if (Shape.isEagerAsked() && !isWrite && stamp.isPrimary()) {
-                // A primary that has been replaced may answer for some seconds more, and cannot commit this.
+                // A replaced primary may keep responding for a few seconds, but cannot commit this message.
                 sql.emitMessage();
             }
             phase = Phase.COMMIT_SENT;
@@ -108,7 +120,10 @@ final class Session implements AutoCloseable {
         }
     }
 
-    /** What takes one snapshot runs SERIALIZABLE. A standby refuses that; what only reads is content with less there. */
+    /**
+     * Returns the isolation level for the operation. Operations that need a single snapshot run SERIALIZABLE. A standby
+     * rejects that level, so reads use REPEATABLE READ there.
+     */
     private int isolation(Operation operation, Connection open, Sql sql) throws SQLException {
         if (operation instanceof Operation.SetAdd
                 || operation instanceof Operation.SetRead
@@ -141,7 +156,7 @@ final class Session implements AutoCloseable {
             }
             return true;
         } catch (SQLException e) {
-            // Whoever asks throws the connection away.
+            // The caller discards the connection.
             return false;
         }
     }
@@ -162,7 +177,7 @@ final class Session implements AutoCloseable {
         return connection;
     }
 
-    /** Nothing has spoken against the connection since the last operation. */
+    /** Returns true if the connection is still open after the last operation. */
     boolean isOpen() {
         return connection != null;
     }
@@ -178,10 +193,10 @@ final class Session implements AutoCloseable {
 
     static void abort(Connection old) {
         try {
-            // abort, not close: that would wait for a server that does not answer.
+            // Abort instead of closing, because close would wait for an unresponsive server.
             old.abort(Runnable::run);
         } catch (SQLException e) {
-            // It is not used any more, whatever became of it.
+            // The connection is no longer used, so the failure does not matter.
             return;
         }
     }

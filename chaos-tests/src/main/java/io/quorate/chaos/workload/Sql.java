@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statements of one operation, in one transaction of which somebody else sends the COMMIT. Returns the operation with what was found.
- * An {@link SQLException} comes out as {@link Failure}.
+ * Runs the statements of one operation in a transaction that the caller commits, and returns the operation with its
+ * result. An {@link SQLException} is wrapped in a {@link Failure}.
  */
 public final class Sql implements Operation.Handler<Operation> {
     private static final String EPOCH = "current_setting('quorate.epoch')::bigint";
@@ -39,7 +39,7 @@ public final class Sql implements Operation.Handler<Operation> {
         this.connection = connection;
     }
 
-    /** As a transaction of its own. */
+    /** Returns true if the server is in recovery. The query runs in its own transaction. */
     boolean isInRecovery() throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery("SELECT pg_is_in_recovery()")) {
@@ -50,7 +50,7 @@ public final class Sql implements Operation.Handler<Operation> {
         }
     }
 
-    /** Of the server's own words, as part of the transaction. */
+    /** Queries the server's own identity and position, as part of the current transaction. */
     Stamp stamp() throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery("SELECT " + STAMP)) {
@@ -78,14 +78,18 @@ public final class Sql implements Operation.Handler<Operation> {
                 Isolation.of(row.getString(6)));
     }
 
-    /** Has the COMMIT of a transaction that only reads wait for the standbys, as that of a write does. */
+    /**
+     * Writes a WAL message, so that the COMMIT of a read-only transaction waits for the standbys like that of a write.
+     */
     void emitMessage() throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_logical_emit_message(true, 'quorate', '')");
         }
     }
 
-    /** Of its statements and of the connection, which has that of the COMMIT. */
+    /**
+     * Returns the warnings of the statements, followed by those of the connection, which include those of the COMMIT.
+     */
     @Nullable
     SQLWarning warnings() throws SQLException {
         SQLWarning ofCommit = connection.getWarnings();
@@ -218,7 +222,7 @@ public final class Sql implements Operation.Handler<Operation> {
 
     @Override
     public Operation fault(Fault fault) {
-        throw new IllegalArgumentException("no client executes " + fault);
+        throw new IllegalArgumentException("a client cannot execute " + fault);
     }
 
     private void update(String sql, long... arguments) throws SQLException {
@@ -241,12 +245,12 @@ public final class Sql implements Operation.Handler<Operation> {
         }
     }
 
-    /** Statements that find something. */
+    /** The statements of an operation, which return its result. */
     private interface Work {
         Operation run() throws SQLException;
     }
 
-    /** A way for an SQLException through a method that does not name it. */
+    /** Carries an SQLException through a method that does not declare it. */
     static final class Failure extends RuntimeException {
         private static final long serialVersionUID = 1;
 

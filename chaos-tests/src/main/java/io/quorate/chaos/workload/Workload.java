@@ -16,9 +16,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * All clients of a run: at each place one that follows the primary, and one that stays with the host that was primary at the beginning; and
- * for each host a prober that asks it who it is and whether it writes, and a client that commits there with {@code synchronous_commit=local}.
- * One more number is left for the reads at the end.
+ * Runs all clients of a chaos test. Each client location has one client that follows the primary, and one that stays
+ * connected to the initial primary. Each host has a prober that queries its identity and whether it accepts writes, and
+ * a client that commits there with {@code synchronous_commit=local}. One more client number is reserved for the final
+ * reads.
  */
 public final class Workload implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(40);
@@ -37,16 +38,16 @@ public final class Workload implements AutoCloseable {
         this.lastNumber = lastNumber;
     }
 
-    /** How many numbers of clients a recorder needs for it. */
+    /** Returns the number of client numbers that a recorder needs for this workload. */
     public static int concurrency(int places, int hosts) {
         return 2 * places + 2 * hosts + 1;
     }
 
     /**
-     * Begins.
+     * Creates and starts all clients.
      *
-     * @param hosts those with PostgreSQL
-     * @param primary of the moment
+     * @param hosts the hosts that run PostgreSQL
+     * @param primary the current primary
      */
     public static Workload start(
             Recorder recorder,
@@ -65,7 +66,7 @@ public final class Workload implements AutoCloseable {
         ClientPlace last = places.get(places.size() - 1);
         for (String host : hosts) {
             workload.add(Route.direct(last, host), () -> new Operation.Probe(host, Optional.empty()), PROBE);
-            // The first place still reaches a primary that is partitioned together with a client.
+            // The first client location still reaches a primary that is partitioned together with a client.
             workload.add(Route.direct(places.get(0), host), () -> new Operation.LocalCommit(host), LOCAL_COMMIT);
         }
         workload.clients.forEach(Client::start);
@@ -76,14 +77,14 @@ public final class Workload implements AutoCloseable {
         clients.add(new Client(clients.size(), recorder, new Session(route, password), operations, pause));
     }
 
-    /** What money there is, for the checker. */
+    /** Returns the checker for the bank workload, with its accounts and their total balance. */
     public static BankChecker bank() {
         Set<Integer> accounts =
                 IntStream.rangeClosed(1, Schema.ACCOUNTS).boxed().collect(Collectors.toSet());
         return new BankChecker(accounts, Schema.ACCOUNTS * Schema.BALANCE, true);
     }
 
-    /** The reads at the end, after {@link #end}, when everything is healed. */
+    /** Runs the final reads. Must be called after {@link #end}, when all faults have been healed. */
     public void readAtTheEnd(Route route) {
         try (Session session = Session.patient(route, password)) {
             for (Operation operation : List.of(
@@ -96,7 +97,7 @@ public final class Workload implements AutoCloseable {
         }
     }
 
-    /** Every client answers for its last operation, and takes no other. */
+    /** Stops all clients. Each one records the outcome of its current operation, and starts no other. */
     public void end() {
         clients.forEach(Client::end);
         clients.forEach(Client::close);

@@ -1,4 +1,4 @@
-/** What may name what in the chaos tests, checked on the compiled classes. */
+/** Checks the dependency rules of the chaos tests on the compiled classes. */
 @NullMarked
 package io.quorate.chaos.architecture;
 

@@ -21,7 +21,7 @@ class FaultCheckersTest {
     private final HandMade story = new HandMade();
     private long nextElement;
 
-    /** Acknowledged at this moment, asked for 1 ms before. */
+    /** Adds a write that is acknowledged at the given time and was invoked 1 ms earlier. */
     private void acknowledged(long milliseconds) {
         story.at(milliseconds - 1).ok(new SetAdd(nextElement++), primary("n1", 1));
     }

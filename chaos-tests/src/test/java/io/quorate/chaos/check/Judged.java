@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.chaos.history.HandMade;
 
-/** What tests ask of a checker's answer. */
+/** Provides assertions on the result of a checker. */
 public final class Judged {
     private final CheckResult result;
 
@@ -27,7 +27,7 @@ public final class Judged {
         return result;
     }
 
-    /** Convicted by one offence that these events show. */
+    /** Asserts that the checker found exactly one violation, consisting of the events with the given indexes. */
     public CheckResult isInvalid(String what, Long... indexes) {
         assertThat(result.verdict()).as(result.toString()).isEqualTo(Verdict.INVALID);
         assertThat(result.offenceCount()).as(result.toString()).isEqualTo(1);

@@ -1,4 +1,4 @@
-/** Every anomaly by the smallest history that has it, and beside it the history that only looks like it. */
+/** Tests each anomaly with the smallest history that contains it, and with a similar history that is valid. */
 @NullMarked
 package io.quorate.chaos.check;
 

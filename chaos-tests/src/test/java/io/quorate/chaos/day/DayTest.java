@@ -50,7 +50,7 @@ class DayTest {
         assertThat(Day.acts()).extracting(Act::name).doesNotHaveDuplicates();
     }
 
-    /** Whoever is told to do something can do it. */
+    /** An operator who is asked to take action must have a way to do so. */
     @Test
     void what_takes_a_person_is_ended_by_one() {
         assertThat(Day.acts())

@@ -8,13 +8,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what github.com/edn-format/edn allows of what a history needs, and refuses everything else, also what Clojure's own reader accepts. */
+/**
+ * Parses the subset of EDN (github.com/edn-format/edn) that a history needs. Rejects everything else, even input that
+ * Clojure's own reader accepts.
+ */
 final class EdnReader {
     private static final Pattern WHITESPACE = Pattern.compile("[\\s,]*");
     private static final Pattern STRING = Pattern.compile("\"(?:[^\"\\\\]|\\\\[trn\\\\\"])*+\"");
     private static final Pattern ESCAPE = Pattern.compile("\\\\(.)");
     private static final Pattern INTEGER = Pattern.compile("-?(?:0|[1-9][0-9]*)");
-    /** Without a namespace. */
+    /** Matches a symbol without a namespace. */
     private static final Pattern SYMBOL =
             Pattern.compile("(?:[a-zA-Z*!_?$%&=<>]|[-+.](?![0-9]))[a-zA-Z0-9.*+!_?$%&=<>:#-]*");
 
@@ -27,7 +30,7 @@ final class EdnReader {
         this.text = Pattern.compile("").matcher(text);
     }
 
-    /** The one value that the text consists of: a map, a list, a string, a long, a boolean, null, or a keyword. */
+    /** Parses text that contains exactly one value: a map, a list, a string, a long, a boolean, null or a keyword. */
     static @Nullable Object read(String text) {
         EdnReader reader = new EdnReader(text);
         Object value = reader.value();
@@ -70,7 +73,7 @@ final class EdnReader {
         for (int i = 0; i < entries.size(); i += 2) {
             Object key = entries.get(i);
             if (key == null || i + 1 == entries.size() || map.containsKey(key)) {
-                throw refused("a key without a value, or twice");
+                throw refused("a key without a value, or a duplicate key");
             }
             map.put(key, entries.get(i + 1));
         }
@@ -101,13 +104,13 @@ final class EdnReader {
             case "nil" -> null;
             case "true" -> true;
             case "false" -> false;
-            default -> throw refused("a symbol, which no history has");
+            default -> throw refused("a symbol, which is not allowed in a history");
         };
     }
 
     private String ended(String taken) {
         if (take(END) == null) {
-            throw refused("something that '" + taken + "' runs into");
+            throw refused("missing delimiter after '" + taken + "'");
         }
         return taken;
     }

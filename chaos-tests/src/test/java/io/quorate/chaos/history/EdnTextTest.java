@@ -111,7 +111,7 @@ class EdnTextTest {
         assertThatThrownBy(() -> new Keyword(text)).isInstanceOf(IllegalArgumentException.class);
     }
 
-    /** Or the tests above prove nothing. */
+    /** Without a strict reader, the tests above would prove nothing. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Writes small histories by hand. Every operation is of a process of its own; events are 1 ms apart unless the clock is set. */
+/**
+ * Builds small histories for tests. Each operation has its own process, and events are 1 ms apart unless the clock is
+ * set.
+ */
 public final class HandMade {
     private static final long MILLISECOND = 1_000_000;
 
@@ -12,7 +15,7 @@ public final class HandMade {
     private long clock;
     private int processes;
 
-    /** Of a primary. */
+    /** Returns the stamp of an answer from a primary. */
     public static Stamp primary(String node, long epoch) {
         return new Stamp(node, true, epoch, epoch, "0/3000148", Isolation.SERIALIZABLE);
     }
@@ -21,7 +24,7 @@ public final class HandMade {
         return new Stamp(node, false, epoch, epoch, "0/3000148", Isolation.REPEATABLE_READ);
     }
 
-    /** The next event happens then. */
+    /** Sets the time of the next event. */
     public HandMade at(long milliseconds) {
         clock = milliseconds * MILLISECOND - MILLISECOND;
         return this;
@@ -47,25 +50,25 @@ public final class HandMade {
         add(EventType.INFO, invocation.process(), invocation.operation(), Optional.empty());
     }
 
-    /** Invoked and succeeded at once. */
+    /** Adds an operation that is invoked and succeeds immediately. */
     public HandMade ok(Operation operation, Stamp stamp) {
         ok(invoke(operation), operation, stamp);
         return this;
     }
 
-    /** Invoked, and refused at once. */
+    /** Adds an operation that is invoked and fails immediately. */
     public HandMade fail(Operation operation) {
         fail(invoke(operation));
         return this;
     }
 
-    /** Invoked, and unknown at once. */
+    /** Adds an operation that is invoked and immediately ends with an unknown outcome. */
     public HandMade info(Operation operation) {
         info(invoke(operation));
         return this;
     }
 
-    /** Begun and done at once. */
+    /** Adds the start and the immediate completion of a fault step. */
     public HandMade nemesis(Fault fault) {
         add(EventType.INFO, ProcessId.NEMESIS, fault, Optional.empty());
         add(EventType.INFO, ProcessId.NEMESIS, fault, Optional.empty());

@@ -90,7 +90,7 @@ class RecorderTest {
             }
             threads.shutdown();
 
-            // The constructor of a history refuses gaps, backward times and overlapping operations of one process.
+            // The History constructor rejects gaps, decreasing times and overlapping operations of one process.
             assertThat(shared.history().attempts()).hasSize(clients * 200);
         }
     }

@@ -1,4 +1,4 @@
-/** What a history accepts, and how it is written. */
+/** Tests the validation and the file formats of histories. */
 @NullMarked
 package io.quorate.chaos.history;
 

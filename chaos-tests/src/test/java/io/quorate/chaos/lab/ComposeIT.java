@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Does what {@code deploy/compose/README.md} says, with names, ports and a network of its own. */
+/** Follows the instructions in {@code deploy/compose/README.md}, with its own names, ports and network. */
 @Tag("chaos-smoke")
 @Tag("slow")
 class ComposeIT {
@@ -51,7 +51,7 @@ class ComposeIT {
                 .contains("takes calls by TLS only");
         assertThat(type("docker ps -aq --filter name=" + OWN
                         + " | xargs docker inspect --format '{{range .Mounts}}{{.Name}} {{end}}'"))
-                .as("volumes that 'down' would leave for ever")
+                .as("anonymous volumes, which 'down' would never remove")
                 .contains("n1-state")
                 .doesNotContainPattern(WITHOUT_NAME);
 

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Types what {@code deploy/docs/containers.md} says under "Run a node", with names of its own for what it makes. Nothing can be written to
- * {@code /tmp}, which neither agents nor PostgreSQL need.
+ * Runs the commands under "Run a node" in {@code deploy/docs/containers.md}, with its own names for the objects that it
+ * creates. {@code /tmp} is read-only, because neither the agents nor PostgreSQL need it.
  */
 @Tag("chaos-smoke")
 @Tag("slow")
@@ -49,7 +49,7 @@ class ContainersPageIT {
         assertThatThrownBy(() -> Command.run("docker", "exec", first, "clusterctl", "--access", "none", "status"))
                 .hasMessageContaining("takes calls by TLS only");
 
-        // Before that nobody could take over.
+        // No standby could take over before the cluster is healthy.
         shell("docker exec " + first + " clusterctl --timeout=" + STANDS.toSeconds() + " wait --for healthy");
         shell("docker kill " + first);
         List<String> others = nodes.stream().filter(node -> !node.equals(first)).toList();
@@ -75,7 +75,9 @@ class ContainersPageIT {
         return block.group(1);
     }
 
-    /** By clusterctl without an option, on a node that lives. */
+    /**
+     * Waits until {@code clusterctl status}, run without options on a live node, shows a primary among the live nodes.
+     */
     private static String awaitPrimary(List<String> alive) {
         String status = Awaitility.await("a primary among " + alive)
                 .atMost(STANDS)

@@ -1,4 +1,4 @@
-/** What of the lab needs no engine: names, files, arguments. */
+/** Tests the parts of the lab that need no container engine: names, files and arguments. */
 @NullMarked
 package io.quorate.chaos.lab;
 

@@ -1,4 +1,4 @@
-/** The list of faults. */
+/** Tests the list of faults. */
 @NullMarked
 package io.quorate.chaos.nemesis;
 

@@ -1,4 +1,4 @@
-/** The table of outcomes, row by row. */
+/** Tests each row of the outcome classification table. */
 @NullMarked
 package io.quorate.chaos.outcome;
 

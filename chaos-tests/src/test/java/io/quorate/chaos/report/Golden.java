@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Compares with the files in src/test/resources/golden; {@code -Dgolden.rewrite=true} writes them anew. */
+/** Compares text with the golden files in src/test/resources/golden. {@code -Dgolden.rewrite=true} regenerates them. */
 final class Golden {
     private static final Path DIRECTORY = Path.of("src", "test", "resources", "golden");
 
@@ -19,7 +19,7 @@ final class Golden {
             Files.writeString(path, text);
         }
         assertThat(text)
-                .as("%s; rewrite it with -Dgolden.rewrite=true and read the difference", path)
+                .as("%s; regenerate it with -Dgolden.rewrite=true and review the diff", path)
                 .isEqualTo(Files.readString(path));
     }
 }

@@ -27,7 +27,7 @@ import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** A primary that is cut off; in the invalid variant one of its acknowledged writes is lost. */
+/** A sample run in which the primary is partitioned. In the invalid variant, one of its acknowledged writes is lost. */
 final class SmallRun {
     private static final Fault CUT = new Fault(1, "cut", Fault.Stage.INJECT, true, List.of("n1"), Optional.empty());
 

@@ -1,4 +1,4 @@
-/** The page and the results of a small run, compared with files. */
+/** Compares the HTML report and the results of a small run with golden files. */
 @NullMarked
 package io.quorate.chaos.report;
 

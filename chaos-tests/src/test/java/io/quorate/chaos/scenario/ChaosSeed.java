@@ -3,7 +3,7 @@ package io.quorate.chaos.scenario;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/** One seed for each commit, so that a commit has one verdict; {@code -Dchaos.seed=} gives another one. */
+/** Derives the seed from the Git commit, so that each commit has one verdict. {@code -Dchaos.seed=} overrides it. */
 final class ChaosSeed {
     private static final int DIGITS = 12;
     private static final int HEXADECIMAL = 16;
@@ -21,7 +21,7 @@ final class ChaosSeed {
             String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
             return Long.parseLong(commit.substring(0, DIGITS), HEXADECIMAL);
         } catch (IOException | StringIndexOutOfBoundsException e) {
-            throw new IllegalStateException("no commit to take the seed from: give -Dchaos.seed=NUMBER", e);
+            throw new IllegalStateException("could not derive the seed from a Git commit: set -Dchaos.seed=NUMBER", e);
         }
     }
 }

@@ -14,16 +14,19 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a DBA does on ordinary days costs no more than a failover, loses nothing, and the status says what there is to do. */
+/**
+ * Verifies that routine DBA actions cause no more downtime than a failover and lose no data, and that the status shows
+ * what needs to be done.
+ */
 @Tag("chaos")
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(1800)
 class DayIT {
     private static final int ACTS = Integer.getInteger("chaos.acts", 12);
-    /** A lost host takes longer than an act. */
+    /** Runs with a host failure have fewer actions, because a host failure takes longer than an action. */
     private static final int ACTS_FOR_ONE_LOSS = 4;
 
-    /** Of the acts' names; standard: all. */
+    /** Selects actions by name. Default: all. */
     private static final Pattern WANTED = Pattern.compile(System.getProperty("chaos.act", ""));
 
     private final long seed = ChaosSeed.get();

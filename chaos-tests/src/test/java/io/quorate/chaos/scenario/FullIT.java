@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every kind of fault on three hosts, for more than a lease and its failover, some also for less, and what other shapes of clusters add. */
+/**
+ * Injects every kind of fault into three hosts for longer than a lease plus a failover, and some faults also for a
+ * shorter time. Also runs the faults that are specific to other cluster topologies.
+ */
 @Tag("chaos")
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(900)
@@ -25,7 +28,7 @@ class FullIT {
     private static final Duration LONG = Duration.ofSeconds(20);
     private static final Duration LESS_THAN_A_LEASE = Duration.ofSeconds(3);
 
-    /** Of the scenarios' names; standard: all. */
+    /** Selects scenarios by name. Default: all. */
     static final Pattern WANTED = Pattern.compile(System.getProperty("chaos.scenarios", ""));
 
     private final long seed = ChaosSeed.get();

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class OverloadIT {
     private static final int SESSIONS = Integer.parseInt(System.getProperty("chaos.overload.sessions", "300"));
 
-    /** Gives the number of runs for each fault. With 0, the seed selects one fault, which runs once. */
+    /** The number of runs for each fault. With 0, the seed selects one fault, which runs once. */
     private static final int ROUNDS = Integer.parseInt(System.getProperty("chaos.overload.rounds", "0"));
 
     private static final List<String> FAULTS = List.of(

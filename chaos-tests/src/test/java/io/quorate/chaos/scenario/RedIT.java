@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Who doubts that a green run has looked at anything: without quorum, and with the fences of the primary stopped, so that it outlives its
- * lease, the same clients and the same checkers convict.
+ * A negative control that shows that the checkers can fail. With asynchronous replication, and with the primary's
+ * fencing stopped so that the primary outlives its lease, the same clients and checkers detect violations.
  */
 @Tag("chaos-smoke")
 @Tag("chaos")

@@ -16,12 +16,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** On every change: one plan of each class of faults that the tests on real nodes cannot bring about, and a few random faults. */
+/**
+ * Runs on every change. It has one plan for each class of faults that the tests on real nodes cannot produce, and a few
+ * random faults.
+ */
 @Tag("chaos-smoke")
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(600)
 class SmokeIT {
-    /** Twice the lease: long enough for the lease to end, another to take over, and the fault to go on after that. */
+    /**
+     * Twice the lease duration, which is long enough for the lease to expire, for another node to take over, and for
+     * the fault to continue after that.
+     */
     private static final Duration LONG = Duration.ofSeconds(12);
 
     private static final Duration SHORT = Duration.ofSeconds(4);
@@ -29,10 +35,13 @@ class SmokeIT {
 
     private final long seed = ChaosSeed.get();
     private final Tier tier = new Tier();
-    /** By checker. */
+    /** The number of reads served by standbys, keyed by checker. */
     private final Map<String, Long> readsOfStandbys = new HashMap<>();
 
-    /** After each failover there are clients that stay with the host that was primary. */
+    /**
+     * Verifies that reads on standbys were checked too. After each failover, some clients stay connected to the former
+     * primary's host.
+     */
     @AfterAll
     void standbys_were_judged_too() {
         tier.close();

@@ -8,7 +8,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Random plans, one after the other on the same cluster, until the time is over; ends with the first that is not VALID. */
+/**
+ * Runs random plans one after another on the same cluster until the time limit. Stops at the first plan whose verdict
+ * is not VALID.
+ */
 @Tag("chaos-soak")
 class SoakIT {
     private static final Duration TIME = Duration.ofMinutes(Integer.getInteger("chaos.minutes", 30));

@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the plans of one test class, on one lab as long as they take the same shape; each leaves its report in {@code target/chaos}.
- * With {@code -Dchaos.resume} a plan whose results are there, from a run that was broken off, keeps its verdict and is not run again.
+ * Runs the plans of one test class, and reuses the lab as long as they need the same topology. Each plan writes its
+ * report to {@code target/chaos}. With {@code -Dchaos.resume}, a plan that has results from an aborted run keeps its
+ * verdict and is not run again.
  */
 final class Tier implements AutoCloseable {
     private static final Path LABS = Path.of("target/lab");
@@ -29,13 +30,13 @@ final class Tier implements AutoCloseable {
     private @Nullable Lab lab;
 
     /**
-     * What became of a plan.
+     * The outcome of a plan.
      *
-     * @param text for logs and failures
+     * @param text the description for logs and failure messages
      */
     record Done(Verdict verdict, String text) {}
 
-    /** A run with its report, or what is known of it. */
+    /** Runs the plan and writes its report, or returns the stored outcome when resuming. */
     Done once(Plan plan) {
         Path file = REPORTS.resolve(plan.directory()).resolve(ReportFiles.RESULTS);
         if (Boolean.getBoolean("chaos.resume") && Files.exists(file)) {
@@ -48,7 +49,7 @@ final class Tier implements AutoCloseable {
         return new Done(run.verdict(), text(run));
     }
 
-    /** A run with its report, whatever its verdict. */
+    /** Runs the plan and writes its report, regardless of the verdict. */
     Run run(Plan plan) {
         Lab lab = lab(Shape.isEagerAsked() ? plan.shape().eager() : plan.shape());
         ScenarioRun.Remains remains = new ScenarioRun(lab, plan, REPORTS).run();
@@ -72,12 +73,12 @@ final class Tier implements AutoCloseable {
         return started;
     }
 
-    /** All plans so far in a file that people read. */
+    /** Writes a human-readable table of all plans run so far. */
     void writeTable(String name) {
         ResultsTable.write(REPORTS.resolve(name), results);
     }
 
-    /** For logs and failures: each checker's verdict on a line, and what it found. */
+    /** Formats each checker's verdict and findings for logs and failure messages. */
     static String text(Run run) {
         return run.verdict() + " " + run.scenario() + ", seed " + run.seed() + "\n"
                 + run.results().stream()

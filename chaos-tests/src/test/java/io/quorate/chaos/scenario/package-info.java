@@ -1,4 +1,7 @@
-/** The tiers: which plans run when. They need a container engine, and root for disks. */
+/**
+ * Defines the test tiers, which determine when each plan runs. They need a container engine, and root privileges for
+ * disk faults.
+ */
 @NullMarked
 package io.quorate.chaos.scenario;
 

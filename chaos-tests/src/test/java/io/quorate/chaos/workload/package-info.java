@@ -1,4 +1,4 @@
-/** What clients draw. */
+/** Tests the random operations that clients generate. */
 @NullMarked
 package io.quorate.chaos.workload;
 

@@ -8,11 +8,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Backups: only the commands below it do anything. */
+/** Groups the backup subcommands. It does nothing by itself. */
 @Command(
         name = "backup",
         sortOptions = false,
-        description = "Makes backups of the cluster with pgBackRest, lists and proves them.",
+        description = "Create, list and verify pgBackRest backups of the cluster.",
         synopsisSubcommandLabel = "COMMAND",
         footer = {"  clusterctl backup setup --repository /mnt/backups", "  clusterctl backup list"})
 public final class BackupCommand implements Callable<Integer> {
@@ -21,7 +21,10 @@ public final class BackupCommand implements Callable<Integer> {
 
     private BackupCommand() {}
 
-    /** The last two are those that change the settings. */
+    /**
+     * Assembles the backup command. The subcommands {@code setup} and {@code dumps} are passed in, because they change
+     * the cluster-wide settings.
+     */
     public static CommandLine of(Invocation invocation, Callable<Integer> setup, Callable<Integer> dumps) {
         return new CommandLine(new BackupCommand())
                 .addSubcommand(setup)
@@ -35,7 +38,6 @@ public final class BackupCommand implements Callable<Integer> {
     public Integer call() {
         throw new ParameterException(
                 spec.commandLine(),
-                "no command given, expected one of "
-                        + String.join(", ", spec.subcommands().keySet()));
+                "command is missing: expected one of " + String.join(", ", spec.subcommands().keySet()));
     }
 }

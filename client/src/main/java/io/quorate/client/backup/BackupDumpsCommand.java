@@ -13,13 +13,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Turns dumps on for the whole cluster, changes how they are made, or turns them off. */
+/** Enables, configures or disables scheduled dumps for the whole cluster. */
 @Command(
         name = "dumps",
         sortOptions = false,
         description = {
-            "Has the primary write a file for each database with pg_dump, again and again. It needs no pgBackRest.",
-            "What is not given stays as it is. The newest dump is never removed."
+            "Schedule pg_dump on the primary, with one file for each database. This does not need pgBackRest.",
+            "Settings that you do not specify stay unchanged. The newest dump is never removed."
         },
         footer = "  clusterctl backup dumps --directory /mnt/dumps --days 7")
 public final class BackupDumpsCommand implements Callable<Integer> {
@@ -31,22 +31,22 @@ public final class BackupDumpsCommand implements Callable<Integer> {
     @Option(
             names = "--directory",
             paramLabel = "DIRECTORY",
-            description = "Where they go: all nodes reach it, and PostgreSQL's user may write to it.")
+            description = "Directory for the dumps. It must be shared by all nodes and writable by the PostgreSQL user.")
     private @Nullable String directory;
 
-    @Option(names = "--times", paramLabel = "CRONTAB", description = "When. Standard: '0 2 * * *', each night at two.")
+    @Option(names = "--times", paramLabel = "CRONTAB", description = "Schedule for the dumps. Default: '0 2 * * *' (daily at 02:00).")
     private @Nullable String times;
 
-    @Option(names = "--days", paramLabel = "N", description = "Keep one of each of so many days. Standard: 7.")
+    @Option(names = "--days", paramLabel = "N", description = "Number of daily dumps to keep. Default: 7.")
     private @Nullable String days;
 
-    @Option(names = "--weeks", paramLabel = "N", description = "The same of weeks. Standard: 4.")
+    @Option(names = "--weeks", paramLabel = "N", description = "Number of weekly dumps to keep. Default: 4.")
     private @Nullable String weeks;
 
-    @Option(names = "--months", paramLabel = "N", description = "The same of months. Standard: 12.")
+    @Option(names = "--months", paramLabel = "N", description = "Number of monthly dumps to keep. Default: 12.")
     private @Nullable String months;
 
-    @Option(names = "--off", description = "Make none any more. Those that there are stay.")
+    @Option(names = "--off", description = "Disable dumps. Existing dumps are kept.")
     private boolean isOff;
 
     @Mixin

@@ -16,11 +16,11 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Shows what there is to restore. */
+/** Lists the backups in the repository. */
 @Command(
         name = "list",
         sortOptions = false,
-        description = "Lists the backups in the repository, the oldest first, and which one was proved last.",
+        description = "List the backups in the repository, oldest first, and show which one was verified last.",
         footer = "  clusterctl backup list")
 final class BackupListCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(20);
@@ -50,12 +50,12 @@ final class BackupListCommand implements Callable<Integer> {
                 .toList();
         if (known.isEmpty()) {
             Outcome<GetBackupsReply> failure =
-                    answers.values().stream().findFirst().orElse(new Outcome.Unreached<>("no node has a PostgreSQL"));
+                    answers.values().stream().findFirst().orElse(new Outcome.Unreached<>("no node has a PostgreSQL server"));
             return invocation.report(failure, unused -> ExitCode.OK);
         }
         answers.forEach((node, answer) -> answer.obstacle()
                 .ifPresent(why ->
-                        invocation.progress("clusterctl: warning: " + node + " did not list the backups: " + why)));
+                        invocation.progress("clusterctl: warning: " + node + " could not list the backups: " + why)));
         GetBackupsReply shown = answers.get(status.getPrimary()) instanceof Outcome.Done<GetBackupsReply> primary
                 ? primary.value()
                 : known.get(0);

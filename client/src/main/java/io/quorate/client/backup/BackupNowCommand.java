@@ -11,11 +11,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Makes a backup besides those of the schedule. */
+/** Creates a backup outside the schedule. */
 @Command(
         name = "now",
         sortOptions = false,
-        description = "Makes a backup of the primary now. It goes on when this command is ended.",
+        description = "Back up the primary now. The backup continues if this command is interrupted.",
         footer = {"  clusterctl backup now", "  clusterctl backup now --type full"})
 final class BackupNowCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
@@ -26,8 +26,8 @@ final class BackupNowCommand implements Callable<Integer> {
             names = "--type",
             paramLabel = "TYPE",
             description = {
-                "full, diff (since the last full one) or incr (since the last).",
-                "Standard: incr. The first one is always full."
+                "The backup type: full, diff (since the last full backup) or incr (since the last backup).",
+                "Default: incr. The first backup is always full."
             })
     private String type = "incr";
 

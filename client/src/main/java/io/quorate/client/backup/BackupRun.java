@@ -12,7 +12,7 @@ import io.quorate.proto.v1.RunBackupRequest;
 import io.quorate.proto.v1.UpgradeProgress;
 import java.time.Duration;
 
-/** Has a node make or prove a backup, and tells how far it is. */
+/** Asks a node to create or verify a backup, and prints its progress. */
 final class BackupRun {
     private static final Duration LONGEST = Duration.ofDays(2);
 
@@ -21,13 +21,17 @@ final class BackupRun {
     private final Timeouts since = Timeouts.of(LONGEST);
     private String lastPhase = "done";
 
-    /** @param command as it was typed */
+    /**
+     * Creates a run for one command.
+     *
+     * @param command the name of the command, for the output
+     */
     BackupRun(Invocation invocation, String command) {
         this.invocation = invocation;
         this.command = command;
     }
 
-    /** Its end is the command's result. */
+    /** Runs the request on the node, and prints its outcome as the result of the command. */
     ExitCode on(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
         return invocation.report(run(client, status, node, request), end -> {
             long elapsed = since.elapsed().toMillis();
@@ -36,7 +40,7 @@ final class BackupRun {
         });
     }
 
-    /** More follows. */
+    /** Runs the request on the node as a preliminary step, without printing a result. */
     ExitCode before(ClusterClient client, ClusterStatus status, String node, RunBackupRequest request) {
         return invocation.report(run(client, status, node, request), end -> ExitCode.OK);
     }

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** What backups need among the settings of all nodes. */
+/** Edits the cluster-wide settings that configure backups and dumps. */
 public record BackupSettings(SettingsDraft settings) {
     public static final String REPOSITORY = "backup.repository";
     public static final String STANZA = "backup.stanza";
@@ -16,19 +16,22 @@ public record BackupSettings(SettingsDraft settings) {
     public static final String KEEP = "backup.keep";
     public static final String CONFIG = "backup.config";
     public static final String FROM_STANDBY = "backup.from_standby";
-    /** Dumps need nothing but their own settings. */
+    /** The prefix of the dump settings. Dumps need no other settings. */
     public static final String DUMPS = "dump.";
 
     private static final String PREFIX = "backup.";
     private static final String ARCHIVE_MODE = "archive_mode";
     private static final String ARCHIVE_COMMAND = "archive_command";
-    /** At most so much is lost with all nodes. */
+    /** This parameter limits how much recent WAL is lost if all nodes are lost. */
     private static final String ARCHIVE_TIMEOUT = "archive_timeout";
 
     private static final Map<String, String> USUAL =
             Map.of(FULL, "0 1 * * 0", INCREMENTAL, "0 1 * * 1-6", PROOF, "0 4 * * 0");
 
-    /** PostgreSQL starts archive_command in the data directory, an agent does not. */
+    /**
+     * The shell expression for the data directory. PostgreSQL runs archive_command in that directory, but an agent does
+     * not.
+     */
     private static final String DATA = "\"${PGDATA:-$(pwd -P)}\"";
 
     public static BackupSettings of(SettingsVersion version) {
@@ -36,8 +39,11 @@ public record BackupSettings(SettingsDraft settings) {
     }
 
     /**
-     * @param wishes by name; what is neither there nor wished for gets its usual value
-     * @param cluster after which the stanza is called
+     * Returns the settings with backups enabled.
+     *
+     * @param wishes the requested values by setting name; a setting that is neither present nor requested gets its
+     *     default
+     * @param cluster the cluster name, which is the default stanza name
      */
     public SettingsDraft with(Map<String, String> wishes, String cluster) {
         NavigableMap<String, String> changed = new TreeMap<>(settings.parameters());
@@ -59,24 +65,31 @@ public record BackupSettings(SettingsDraft settings) {
                 + " --pg1-path=" + DATA + " archive-push \"%p\"";
     }
 
-    /** For the shell, and for PostgreSQL, which puts a file's name in the place of %p. */
+    /** Quotes the text for the shell, and escapes percent signs for PostgreSQL, which replaces %p with a file name. */
     private static String quoted(String text) {
         return text.matches("[A-Za-z0-9_./-]+")
                 ? text
                 : "'" + text.replace("'", "'\\''").replace("%", "%%") + "'";
     }
 
-    /** The archive stays on until somebody turns that off, too: without it all WAL of now is missing in the backups that there are. */
+    /**
+     * Returns the settings with backups disabled. WAL archiving stays on until the operator disables it too, because
+     * the existing backups would otherwise lack all WAL from now on.
+     */
     public SettingsDraft off() {
         return without(PREFIX);
     }
 
-    /** @throws IllegalArgumentException if no directory is named, now or before */
+    /**
+     * Returns the settings with dumps enabled.
+     *
+     * @throws IllegalArgumentException if no dump directory is requested or already configured
+     */
     public SettingsDraft withDumps(Map<String, String> wishes) {
         NavigableMap<String, String> changed = new TreeMap<>(settings.parameters());
         changed.putAll(wishes);
         if (!changed.containsKey(DUMPS + "directory")) {
-            throw new IllegalArgumentException("--directory is missing: expected where the dumps go");
+            throw new IllegalArgumentException("--directory is missing: expected the directory for the dumps");
         }
         return draft(changed);
     }

@@ -22,13 +22,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Turns backups on for the whole cluster, changes how they are made, or turns them off. */
+/** Enables, configures or disables backups for the whole cluster. */
 @Command(
         name = "setup",
         sortOptions = false,
         description = {
-            "Turns on backups with pgBackRest, which has to be installed on each node: the WAL archive, a schedule, and trials to restore.",
-            "What is not given stays as it is. The settings are those of 'clusterctl settings', with names that begin with backup."
+            "Enable WAL archiving, scheduled backups and test restores with pgBackRest, which must be installed on each node.",
+            "Settings that you do not specify stay unchanged. They appear in 'clusterctl settings' with the prefix backup."
         },
         footer = {
             "  clusterctl backup setup --repository /mnt/backups",
@@ -48,47 +48,47 @@ public final class BackupSetupCommand implements Callable<Integer> {
             names = "--repository",
             paramLabel = "DIRECTORY",
             description = {
-                "Where the backups go: a directory that all nodes reach and PostgreSQL's user may write to.",
-                "Without it pgBackRest's own file on each node says where the repository is."
+                "Directory for the backups. It must be shared by all nodes and writable by the PostgreSQL user.",
+                "Without this option, the pgBackRest configuration file on each node defines the repository."
             })
     private @Nullable String repository;
 
     @Option(
             names = "--stanza",
             paramLabel = "NAME",
-            description = "pgBackRest's name for the cluster. Standard: the cluster's own.")
+            description = "Name of the pgBackRest stanza. Default: the cluster name.")
     private @Nullable String stanza;
 
     @Option(
             names = "--pgbackrest-config",
             paramLabel = "FILE",
             description =
-                    "pgBackRest's own file on each node, with S3, SFTP, keys and encryption. Standard: its usual one.")
+                    "pgBackRest configuration file on each node, for S3, SFTP, keys and encryption. Default: pgBackRest's default.")
     private @Nullable String config;
 
     @Option(
             names = "--from-standby",
             paramLabel = "on|off",
             description =
-                    "Copy a standby where pgBackRest reaches one: its own file has to name the other nodes. Standard: off.")
+                    "Back up from a standby if pgBackRest can reach one. Its configuration file must list the other nodes. Default: off.")
     private @Nullable String fromStandby;
 
     @Option(
             names = "--full",
             paramLabel = "CRONTAB",
-            description = "When to make a full backup. Standard: '0 1 * * 0', Sundays at one.")
+            description = "Schedule for full backups. Default: '0 1 * * 0' (Sundays at 01:00).")
     private @Nullable String full;
 
     @Option(
             names = "--incremental",
             paramLabel = "CRONTAB",
-            description = "When to back up what has changed. Standard: '0 1 * * 1-6'.")
+            description = "Schedule for incremental backups. Default: '0 1 * * 1-6'.")
     private @Nullable String incremental;
 
     @Option(
             names = "--verify",
             paramLabel = "CRONTAB",
-            description = "When to restore the newest one for a trial. Standard: '0 4 * * 0'.")
+            description = "Schedule for verifying the newest backup with a test restore. Default: '0 4 * * 0'.")
     private @Nullable String proof;
 
     /** The former name of {@code --verify}. */
@@ -99,8 +99,8 @@ public final class BackupSetupCommand implements Callable<Integer> {
             names = "--keep",
             paramLabel = "N",
             description = {
-                "How many full backups to keep.",
-                "Standard: 2 in a new --repository, else what pgBackRest's own file says."
+                "Number of full backups to keep.",
+                "Default: 2 for a new --repository, otherwise the value in the pgBackRest configuration file."
             })
     private @Nullable String keep;
 
@@ -112,7 +112,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
             })
     private boolean createsStanza;
 
-    @Option(names = "--off", description = "Make none any more. The repository and the archive stay as they are.")
+    @Option(names = "--off", description = "Disable backups. The repository and the WAL archive are left unchanged.")
     private boolean isOff;
 
     @Mixin
@@ -177,7 +177,10 @@ public final class BackupSetupCommand implements Callable<Integer> {
                 end -> ExitCode.OK);
     }
 
-    /** The settings have been changed at this point, so a repository that is unavailable causes a warning and not a failure. */
+    /**
+     * Prints warnings about the repository. The settings have already been changed at this point, so an unavailable
+     * repository is not a failure.
+     */
     private void reportRepository(Outcome<GetBackupsReply> answer) {
         answer.obstacle()
                 .ifPresent(why -> invocation.progress("clusterctl: warning: could not read the repository: " + why));

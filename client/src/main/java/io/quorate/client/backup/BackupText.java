@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongFunction;
 
-/** {@code clusterctl backup list}: the backups in the repository, the oldest first. */
+/** Formats the output of {@code clusterctl backup list}, oldest backup first. */
 public final class BackupText {
     private static final List<String> HEADINGS = List.of("LABEL", "TYPE", "ENDED", "DATA", "STORED", "REMARK");
 
     private BackupText() {}
 
-    /** Lines, each ended by a line feed. */
+    /** Returns the backups as a table. Each line ends with a line feed. */
     public static String table(GetBackupsReply backups, LongFunction<String> clock) {
         if (backups.getBackupsCount() == 0) {
-            return "no backup yet\n";
+            return "there are no backups yet\n";
         }
         TextTable table = new TextTable(HEADINGS, Set.of("DATA", "STORED"));
         backups.getBackupsList()
@@ -33,19 +33,19 @@ public final class BackupText {
                         new Cell(ByteText.of(backup.getStoredBytes())),
                         new Cell(remark(backup)))));
         String proof = backups.getProvedLabel().isEmpty()
-                ? "No backup in this list was verified: 'clusterctl backup verify' restores the newest for a trial\n"
-                : "Last proved: " + backups.getProvedLabel() + ", " + clock.apply(backups.getProvedAtMs()) + "\n";
+                ? "No backup in this list has been verified: run 'clusterctl backup verify' to test a restore of the newest one\n"
+                : "Last verified: " + backups.getProvedLabel() + ", " + clock.apply(backups.getProvedAtMs()) + "\n";
         return table.render() + proof;
     }
 
     private static String remark(Backup backup) {
         if (backup.getDamaged()) {
-            return backup.getDamage().isEmpty() ? "has pages with wrong checksums" : "damaged: " + backup.getDamage();
+            return backup.getDamage().isEmpty() ? "contains page checksum errors" : "damaged: " + backup.getDamage();
         }
-        return backup.getFormer() ? "of replaced data" : "-";
+        return backup.getFormer() ? "backup of data that has been replaced" : "-";
     }
 
-    /** One object. */
+    /** Returns the backups as a JSON object. */
     public static String json(GetBackupsReply backups, LongFunction<String> clock) {
         return JsonText.of(json -> json.object(fields -> {
             fields.array("backups", all -> {
@@ -70,7 +70,7 @@ public final class BackupText {
         json.field("former", backup.getFormer());
     }
 
-    /** Of a command that has ended, as one object. */
+    /** Returns the result of a finished backup command as a JSON object. */
     public static String done(String command, String result, long elapsedMs) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("command", command);

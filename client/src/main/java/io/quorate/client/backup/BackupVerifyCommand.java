@@ -12,13 +12,13 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Proves that the newest backup can be restored. */
+/** Verifies that the newest backup can be restored. */
 @Command(
         name = "verify",
         sortOptions = false,
         description = {
-            "Proves the newest backup: restores it beside the data of a standby, with all WAL of the archive,",
-            "reads every table, and removes it again. It needs room for a copy of the data."
+            "Verify the newest backup: restore it next to a standby's data directory, replay all archived WAL,",
+            "read every table, and remove the copy. This needs disk space for a copy of the data."
         },
         footer = "  clusterctl backup verify")
 final class BackupVerifyCommand implements Callable<Integer> {
@@ -42,7 +42,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     private ExitCode prove(ClusterClient client, ClusterStatus status) {
         boolean isFirst = BackupState.of(status).flatMap(BackupState::backupAge).isEmpty();
         if (isFirst && !status.getPrimary().isEmpty()) {
-            // The primary may only just have begun it, or not have looked yet.
+            // The primary may have only just started the first backup, or may not have checked the repository yet.
             RunBackupRequest first = RunBackupRequest.newBuilder()
                     .setOnlyIfDue(true)
                     .setRequestedBy(Requester.name())

@@ -29,14 +29,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Takes the whole cluster back to an earlier state. */
+/** Performs point-in-time recovery of the whole cluster. */
 @Command(
         name = "restore",
         sortOptions = false,
         description = {
-            "Takes the whole cluster back to an earlier state, out of a backup and the WAL archive.",
-            "The backup is copied while clients go on. Then they wait until the WAL is replayed, and the other nodes are cloned anew.",
-            "Whatever fails leaves the present data in use. They stay beside the restored ones; --undo returns to them."
+            "Restore the whole cluster to an earlier state from a backup and the WAL archive.",
+            "Clients can keep working while the backup is copied, and must then wait while the WAL is replayed. The other nodes are cloned again.",
+            "If a step fails, the current data stays in use. After a restore, it is retained next to the restored data; --undo returns to it."
         },
         footer = {
             "  clusterctl restore --to '2026-12-23 07:33:11+00' --dry-run",
@@ -59,11 +59,11 @@ public final class RestoreCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "STATE",
             description = {
-                "latest: all that the primary has logged.",
-                "A time: what was committed before it, such as '2026-12-23 07:33:11'. Without an offset from UTC it is one of this machine.",
-                "A label of 'clusterctl backup list': the end of that backup.",
+                "latest: all WAL that the primary has written.",
+                "A time, such as '2026-12-23 07:33:11': everything committed before that time. Without a UTC offset, this machine's time zone applies.",
+                "A label from 'clusterctl backup list': the end of that backup.",
                 "lsn:LSN or xid:ID: the state just before that WAL location, or before that transaction committed.",
-                "name:NAME: a restore point of pg_create_restore_point.",
+                "name:NAME: a restore point created with pg_create_restore_point.",
                 "Default: latest."
             })
     private String wish = WantedState.LATEST;
@@ -117,7 +117,7 @@ public final class RestoreCommand implements Callable<Integer> {
         try {
             state = WantedState.parse(wish, ZoneId.systemDefault());
         } catch (IllegalArgumentException wrong) {
-            throw new ParameterException(spec.commandLine(), "--to: " + wrong.getMessage(), wrong);
+            throw new ParameterException(spec.commandLine(), "invalid value for --to: " + wrong.getMessage(), wrong);
         }
         try {
             return RestoreTarget.of(state, isInclusive, Optional.ofNullable(timeline), Optional.ofNullable(backup));
@@ -126,19 +126,26 @@ public final class RestoreCommand implements Callable<Integer> {
         }
     }
 
-    /** @param check what the primary of that status says of it */
+    /**
+     * The cluster status and the result of a dry run of the restore.
+     *
+     * @param check the result of the dry run on the primary named in that status
+     */
     private record Trial(Outcome<ClusterStatus> status, Outcome<UpgradeProgress> check) {
         boolean lacksPrimary() {
             return status instanceof Outcome.Done && check instanceof Outcome.Unreached;
         }
     }
 
-    /** The lease of a primary that is out of reach has to end first: then nothing writes but the next one. */
+    /**
+     * Repeats the dry run until a primary responds. The lease of an unreachable primary must expire first, so that only
+     * the next primary can write.
+     */
     private Trial withPrimary(ClusterClient client, RestoreTarget wanted) {
         Timeouts patience = Timeouts.of(invocation.timeout(FAILOVER));
         Trial trial = trial(client, wanted);
         if (trial.lacksPrimary()) {
-            invocation.progress("waiting for a primary that answers");
+            invocation.progress("waiting for a primary that responds");
         }
         while (trial.lacksPrimary() && patience.rest()) {
             trial = trial(client, wanted);
@@ -152,7 +159,7 @@ public final class RestoreCommand implements Callable<Integer> {
             return new Trial(
                     status,
                     new Outcome.Unreached<>(
-                            "there is no primary. Where no node can become one, found the cluster anew on the backup: 'quorate-agent restore'"));
+                            "there is no primary. If no node can become the primary, create the cluster again from the backup with 'quorate-agent restore'"));
         }
         Timeouts since = Timeouts.of(CHECK);
         // The agent lists the whole repository, which can take longer than any fixed limit.
@@ -166,9 +173,7 @@ public final class RestoreCommand implements Callable<Integer> {
         if (check instanceof Outcome.Invalid<UpgradeProgress> invalid && wanted.needsCurrentAgent()) {
             return new Trial(
                     status,
-                    new Outcome.Refused<>("the agent of " + done.value().getPrimary()
-                            + " does not support this target or its options (it answered: " + invalid.reason()
-                            + "). Install the current version of Quorate on that node"));
+                    new Outcome.Refused<>("the agent of " + done.value().getPrimary() + " does not support this target or its options (it responded: " + invalid.reason() + "). Install the current version of Quorate on that node"));
         }
         return new Trial(status, check);
     }
@@ -197,8 +202,7 @@ public final class RestoreCommand implements Callable<Integer> {
             if (mustAsk
                     && !Confirmation.isGiven(
                             invocation,
-                            "Take cluster " + status.getCluster() + " back to " + wanted.describe()
-                                    + "? Clients lose what was written after it, including what they write from now on.")) {
+                            "Restore cluster " + status.getCluster() + " to " + wanted.describe() + "? Everything written after that point is lost, including what clients write from now on.")) {
                 return ExitCode.REFUSED;
             }
             return restore(client, status, wanted.from(possible.getRestore().getBackup()), plan.warnings());
@@ -238,7 +242,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private void tell(UpgradeProgress progress, Timeouts since) {
-        // The check comes twice: before the question, and with the restore.
+        // Print each phase only once. The check runs twice: before the confirmation prompt, and as part of the restore.
         if (!progress.getFinished() && told.add(progress.getPhase())) {
             invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "restore", progress.getPhase()));
         }

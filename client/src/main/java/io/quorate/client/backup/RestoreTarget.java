@@ -9,10 +9,18 @@ import java.util.Optional;
 
 /** A recovery target together with the options that select the timeline and the backup. */
 record RestoreTarget(WantedState state, RestoreOptions options) {
-    /** Precedes the target of a request with options. An earlier agent would ignore the options, but it refuses such a target. */
+    /**
+     * The prefix of the target in a request that has options. An older agent would ignore the options, but it rejects a
+     * target with this prefix.
+     */
     private static final String WITH_OPTIONS = "requires-newer-agent:";
 
-    /** @throws IllegalArgumentException if an option is invalid or does not fit the target, with a message for the operator */
+    /**
+     * Validates the options and combines them with the target.
+     *
+     * @throws IllegalArgumentException if an option is invalid or does not fit the target, with a message for the
+     *     operator
+     */
     static RestoreTarget of(
             WantedState state, boolean isInclusive, Optional<String> timeline, Optional<String> backup) {
         if (isInclusive && state.kind() != Kind.LSN && state.kind() != Kind.TRANSACTION) {
@@ -33,7 +41,7 @@ record RestoreTarget(WantedState state, RestoreOptions options) {
         backup.ifPresent(label -> {
             if (!WantedState.LABEL.matcher(label).matches()) {
                 throw new IllegalArgumentException(
-                        "invalid value \"" + label + "\" for --backup: expected a label of 'clusterctl backup list'");
+                        "invalid value \"" + label + "\" for --backup: expected a label from 'clusterctl backup list'");
             }
             options.setBackup(label);
         });

@@ -12,8 +12,8 @@ import java.util.function.LongFunction;
 /**
  * Renders the plan or the result of {@code clusterctl restore}.
  *
- * @param report without any field if the agent is of an earlier version
- * @param clock formats microseconds since 1970
+ * @param report the agent's report, in which no field is set if the agent is an older version
+ * @param clock formats microseconds since the Unix epoch
  */
 public record RestoreText(RestoreReport report, List<String> warnings, LongFunction<String> clock) {
     private static final long LONGEST_IN_SECONDS_MS = 120_000;
@@ -25,12 +25,12 @@ public record RestoreText(RestoreReport report, List<String> warnings, LongFunct
     /** Returns the recovery point, the loss and the warnings, each on a line of its own. */
     public String result() {
         if (report.getLsn().isEmpty()) {
-            return "The agent is of an earlier version, which neither checks nor reports the recovery point and the loss.\n";
+            return "The agent is an older version, which neither checks nor reports the recovery point and the data loss.\n";
         }
         return "Recovery from backup " + report.getBackup() + " ended at LSN " + report.getLsn() + " on timeline "
                 + Integer.toUnsignedString(report.getTimeline())
                 + lastCommit()
-                        .map(time -> "; the last replayed commit is of " + time)
+                        .map(time -> "; the last replayed commit was at " + time)
                         .orElse("") + ".\n"
                 + loss()
                 + warningLines();
@@ -45,8 +45,7 @@ public record RestoreText(RestoreReport report, List<String> warnings, LongFunct
         String count = loss.hasTransactions()
                 ? ", " + loss.getTransactions() + (loss.getTransactions() == 1 ? " transaction" : " transactions")
                 : "";
-        return "Clients have lost the commits from " + time(loss.getSinceUs()) + " to " + time(loss.getUntilUs()) + " ("
-                + span + count + ").\n";
+        return "The commits from " + time(loss.getSinceUs()) + " to " + time(loss.getUntilUs()) + " are lost (" + span + count + ").\n";
     }
 
     public String warningLines() {

@@ -28,7 +28,9 @@ final class RestoreUndo {
     private static final Duration CHECK = Duration.ofMinutes(5);
     private static final Duration LONGEST = Duration.ofDays(1);
 
-    /** Every other option of the command itself selects what to restore. */
+    /**
+     * The options that can be combined with {@code --undo}. Every other option of the command selects what to restore.
+     */
     private static final Set<String> COMPATIBLE = Set.of("--undo", "--dry-run", "--yes");
 
     private final Invocation invocation;
@@ -66,10 +68,9 @@ final class RestoreUndo {
         Outcome<UpgradeProgress> answer =
                 client.upgrade(status, request().setDryRun(true).build(), progress -> {}, invocation.atLeast(CHECK));
         if (answer instanceof Outcome.Invalid<UpgradeProgress> invalid) {
-            // An earlier agent ignores the field, and finds that the request asks for nothing.
+            // An older agent ignores the undo field, and then rejects the request as empty.
             return new Outcome.Refused<>(
-                    "the agent of " + status.getPrimary() + " does not support --undo (it answered: " + invalid.reason()
-                            + "). Install the current version of Quorate on that node");
+                    "the agent of " + status.getPrimary() + " does not support --undo (it responded: " + invalid.reason() + "). Install the current version of Quorate on that node");
         }
         return answer.then(last -> last.hasReturnsTo()
                 ? new Outcome.Done<>(last)
@@ -93,7 +94,7 @@ final class RestoreUndo {
                 invocation, consequences + "Undo the restore of cluster " + status.getCluster() + "?")) {
             return ExitCode.REFUSED;
         }
-        // Another restore may finish while the question is open.
+        // Name the expected data, because another restore may finish while the confirmation prompt is open.
         UpgradeServerRequest request =
                 request().setExpectedSystem(data.getSystemIdentifier()).build();
         Timeouts since = Timeouts.of(invocation.timeout(LONGEST));

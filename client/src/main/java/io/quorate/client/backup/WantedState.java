@@ -13,10 +13,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The recovery target that the operator has typed.
+ * The recovery target that the operator specified.
  *
- * @param text as agents take it: latest, a backup's label, a time with its offset from UTC, lsn:LSN, xid:ID or name:NAME
- * @param time empty for the other kinds
+ * @param text the target in the form that agents accept: latest, a backup label, a time with its UTC offset, lsn:LSN,
+ *     xid:ID or name:NAME
+ * @param time the target time; empty for the other kinds of target
  */
 record WantedState(Kind kind, String text, Optional<Instant> time) {
     static final String LATEST = "latest";
@@ -36,11 +37,13 @@ record WantedState(Kind kind, String text, Optional<Instant> time) {
     }
 
     /**
-     * @param zone of a time without an offset
-     * @throws IllegalArgumentException with a message for the operator
+     * Parses the value of {@code --to}.
+     *
+     * @param zone the time zone for a time without a UTC offset
+     * @throws IllegalArgumentException if the value is invalid, with a message for the operator
      */
     static WantedState parse(String typed, ZoneId zone) {
-        // Spaces are a part of a name.
+        // Spaces are part of a restore point name, so do not strip them.
         if (typed.startsWith("name:")) {
             return named(typed);
         }
@@ -59,7 +62,7 @@ record WantedState(Kind kind, String text, Optional<Instant> time) {
                     Kind.TRANSACTION,
                     text,
                     isValid,
-                    "a decimal transaction ID of at least 3, as pg_current_xact_id() returns it");
+                    "a decimal transaction ID of at least 3, as returned by pg_current_xact_id()");
         }
         OffsetDateTime time = time(text, zone);
         return new WantedState(Kind.TIME, time.toString(), Optional.of(time.toInstant()));
@@ -86,8 +89,7 @@ record WantedState(Kind kind, String text, Optional<Instant> time) {
         if (!parts.matches()) {
             throw invalid(
                     text,
-                    "expected latest, a time such as '2026-12-23 07:33:11' or '2026-12-23 07:33:11+01',"
-                            + " a label of 'clusterctl backup list', lsn:LSN, xid:ID or name:NAME");
+                    "expected latest, a time such as '2026-12-23 07:33:11' or '2026-12-23 07:33:11+01'," + " a label from 'clusterctl backup list', lsn:LSN, xid:ID or name:NAME");
         }
         String offset = parts.group(3);
         try {
@@ -97,9 +99,7 @@ record WantedState(Kind kind, String text, Optional<Instant> time) {
                     : local.atOffset(offset.equals("UTC") ? ZoneOffset.UTC : ZoneOffset.of(offset));
         } catch (DateTimeException wrong) {
             throw new IllegalArgumentException(
-                    "'" + text
-                            + "': no such date or time: expected a day of the calendar, a time from 00:00:00 to 23:59:59"
-                            + " and an offset of at most 18 hours",
+                    "'" + text + "': no such date or time: expected a valid date, a time from 00:00:00 to 23:59:59" + " and a UTC offset of at most 18 hours",
                     wrong);
         }
     }
@@ -135,7 +135,7 @@ record WantedState(Kind kind, String text, Optional<Instant> time) {
         return switch (kind) {
             case LATEST -> "the latest state";
             case BACKUP_END -> "the end of backup " + text;
-            case TIME -> "the state of " + text;
+            case TIME -> "the state at " + text;
             case LSN -> side + "LSN " + value(text);
             case TRANSACTION -> side + "the commit of transaction " + value(text);
             case RESTORE_POINT -> "the restore point \"" + value(text) + "\"";

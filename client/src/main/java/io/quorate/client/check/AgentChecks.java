@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Checks of one node by what its agent tells of it. */
+/** The checks of one node that are based on its agent's report. */
 final class AgentChecks {
-    private static final Judgement WITNESS = Judgement.ok("a witness has no PostgreSQL");
+    private static final Judgement WITNESS = Judgement.ok("a witness has no PostgreSQL server");
     private static final int PERCENT = 100;
 
     private AgentChecks() {}
@@ -36,10 +36,10 @@ final class AgentChecks {
         return switch (reply.getGuards()) {
             case 0 ->
                 isHolder
-                        ? Judgement.critical("no guard works, and this node holds the lease")
-                        : Judgement.warning("no guard works");
-            case 1 -> Judgement.warning("one of the two guards does not work");
-            default -> Judgement.ok("both guards work");
+                        ? Judgement.critical("no guard is working, and this node holds the lease")
+                        : Judgement.warning("no guard is working");
+            case 1 -> Judgement.warning("one of the two guards is not working");
+            default -> Judgement.ok("both guards are working");
         };
     }
 
@@ -48,7 +48,7 @@ final class AgentChecks {
             return WITNESS;
         }
         if (!reply.hasProtection()) {
-            return Judgement.unknown("not reported: PostgreSQL has not run yet, or the agent is of an earlier version");
+            return Judgement.unknown("not reported: PostgreSQL has not run yet, or the agent is an older version");
         }
         ProtectionFigures figures = reply.getProtection();
         String estimate =
@@ -58,19 +58,23 @@ final class AgentChecks {
                 : Judgement.ok("protected from PostgreSQL's CPU load (" + figures.getMethod() + "); " + estimate);
     }
 
-    /** @param all what every agent that answered says of its log */
+    /**
+     * Checks that the node knows a Raft leader, and how far its applied index lags behind the other nodes.
+     *
+     * @param all the Raft statistics of every agent that responded
+     */
     static Judgement raft(CheckNodeReply reply, Collection<RaftFigures> all, Thresholds thresholds) {
         RaftFigures raft = reply.getRaft();
         if (!reply.hasRaft()) {
             return unknown(reply, LegacyText.CHECK_RAFT);
         }
         if (raft.getLeader().isEmpty()) {
-            return Judgement.critical("knows no leader in term " + raft.getTerm());
+            return Judgement.critical("no Raft leader is known in term " + raft.getTerm());
         }
         long furthest =
                 all.stream().mapToLong(RaftFigures::getAppliedIndex).max().orElse(raft.getAppliedIndex());
         long behind = furthest - raft.getAppliedIndex();
-        String does = raft.getLeader().equals(reply.getNode()) ? "leads" : "follows " + raft.getLeader();
+        String does = raft.getLeader().equals(reply.getNode()) ? "Raft leader" : "Raft follower of " + raft.getLeader();
         String text = does + " in term " + raft.getTerm();
         String entries = behind == 1 ? " entry" : " entries";
         return Judgement.by(
@@ -82,19 +86,19 @@ final class AgentChecks {
             List<SlotFigures> slots = told.getServer().getSlotsList();
             String lost = names(slots.stream().filter(SlotFigures::getLost).toList());
             String idle = names(slots.stream().filter(slot -> !slot.getActive()).toList());
-            String suffix = idle.isEmpty() ? "" : "; nobody uses " + idle;
+            String suffix = idle.isEmpty() ? "" : "; inactive slots: " + idle;
             long most = slots.stream()
                     .mapToLong(SlotFigures::getRetainedBytes)
                     .max()
                     .orElse(0);
             String keeper = slots.stream()
                     .max(Comparator.comparingLong(SlotFigures::getRetainedBytes))
-                    .map(slot -> Unit.BYTES.text(most) + " of WAL kept for " + slot.getName())
-                    .orElse("no slots");
+                    .map(slot -> Unit.BYTES.text(most) + " of WAL retained for slot " + slot.getName())
+                    .orElse("no replication slots");
             Judgement judgement = Judgement.by(thresholds, most, keeper + suffix);
             return lost.isEmpty()
                     ? judgement
-                    : new Judgement(Verdict.CRITICAL, "WAL is gone that is needed for " + lost, judgement.figures());
+                    : new Judgement(Verdict.CRITICAL, "required WAL has been removed for these slots: " + lost, judgement.figures());
         });
     }
 
@@ -119,22 +123,18 @@ final class AgentChecks {
             if (!archiver.getEnabled()) {
                 return alarms.contains("archiving_off")
                         ? Judgement.warning("archive_mode is off, although backups are configured")
-                        : Judgement.ok("archives nothing");
+                        : Judgement.ok("WAL archiving is not enabled");
             }
-            String waiting = BackupState.archiveLag(status)
-                            .filter(bytes -> isPrimary)
-                            .map(bytes -> "the archive lacks " + Unit.BYTES.text(bytes) + "; ")
-                            .orElse("")
-                    + archiver.getReady() + " segments wait for the archiver";
+            String waiting = BackupState.archiveLag(status).filter(bytes -> isPrimary).map(bytes -> "the archive is " + Unit.BYTES.text(bytes) + " behind; ").orElse("") + archiver.getReady() + " WAL segments are waiting for the archiver";
             if (!archiver.getFailing() && alarms.contains("archive_stuck")) {
-                return Judgement.by(thresholds, archiver.getReady(), waiting + ", which hangs")
+                return Judgement.by(thresholds, archiver.getReady(), waiting + ", which is stuck")
                         .atLeast(Verdict.WARNING);
             }
             return archiver.getFailing()
                     ? Judgement.by(
                                     thresholds,
                                     archiver.getReady(),
-                                    waiting + ", which fails with " + archiver.getLastFailed())
+                                    waiting + ", which fails on " + archiver.getLastFailed())
                             .atLeast(Verdict.WARNING)
                     : Judgement.by(thresholds, archiver.getReady(), waiting);
         });
@@ -167,7 +167,10 @@ final class AgentChecks {
                 + disk.getPath() + ")" + least;
     }
 
-    /** Below {@code raft.min_free_space} a primary gives up its role if a standby has more space. */
+    /**
+     * Returns true if the free space is less than twice {@code raft.min_free_space}. Below that setting, a primary
+     * gives up its role if a standby has more space.
+     */
     private static boolean isNearItsLeast(DiskFigures disk) {
         return disk.getFreeBytes() < 2 * disk.getLeastBytes();
     }
@@ -181,6 +184,6 @@ final class AgentChecks {
         return Judgement.unknown(reply.getUnknownList().stream()
                 .flatMap(entry -> LegacyText.checkFailureReason(what, entry).stream())
                 .findFirst()
-                .orElse("its agent does not tell"));
+                .orElse("the agent did not report this information"));
     }
 }

@@ -5,44 +5,44 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Everything that can be checked, with its standard thresholds, in the order in which it is told. */
+/** The available checks with their default thresholds, in the order in which they are reported. */
 public enum Check {
-    /** A majority of the voters answers. */
+    /** Checks that a majority of the voters responds. */
     QUORUM(Source.CLUSTER),
-    /** Clients can write. */
+    /** Checks that a primary accepts writes. */
     PRIMARY(Source.CLUSTER),
-    /** Acknowledged writes are on a standby as well. */
+    /** Checks that acknowledged writes are also on a standby. */
     SYNC(Source.CLUSTER),
-    /** Automatic actions are on. */
+    /** Checks that the cluster is not paused, so that automatic failover is enabled. */
     PAUSE(Source.CLUSTER),
-    /** Backups and dumps are made as their schedule says, and the last proof was passed. */
+    /** Checks that backups and dumps are made on schedule, and that the last verification succeeded. */
     BACKUP(Source.CLUSTER),
-    /** The node does what it does in a healthy cluster. */
+    /** Checks that the node is in the state that its role has in a healthy cluster. */
     ROLE(Source.STATUS),
-    /** WAL of the primary's that the standby has not received. */
+    /** Checks how much of the primary's WAL the standby has not received. */
     LAG(Source.STATUS, Unit.BYTES, 16L << 20, 1L << 30),
-    /** Both guards work. */
+    /** Checks that both guards are working. */
     GUARD(Source.AGENT),
-    /** The node follows a leader; entries of the log that it has not applied, and another node has. */
+    /** Checks that the node knows a Raft leader, and how many Raft log entries it lags behind the other nodes. */
     RAFT(Source.AGENT, Unit.COUNT, 10, 100),
-    /** WAL that is kept for one slot. */
+    /** Checks the largest amount of WAL that is retained for a replication slot. */
     SLOTS(Source.AGENT, Unit.BYTES, 1L << 30, 10L << 30),
-    /** Segments that wait for the archiver. */
+    /** Checks the number of WAL segments that are waiting to be archived. */
     ARCHIVE(Source.AGENT, Unit.COUNT, 16, 128),
-    /** Free space where the node writes. */
+    /** Checks the free space on the volumes that the node writes to. */
     DISK(Source.AGENT, Unit.PERCENT_FREE, 20, 10),
-    /** Distance of the wall clock to those of the other nodes. */
+    /** Checks the offset of the node's wall clock from those of the other nodes. */
     CLOCK(Source.AGENT, Unit.MILLISECONDS, 1_000, 60_000),
-    /** The agent and its guards get CPU time when PostgreSQL is overloaded. */
+    /** Checks that the agent and its guards get CPU time when PostgreSQL is overloaded. */
     LOAD(Source.AGENT);
 
-    /** Where the answer comes from. */
+    /** The source of the data that a check evaluates. */
     private enum Source {
-        /** The status; there is one answer for all nodes. */
+        /** The cluster status, with one result for the whole cluster. */
         CLUSTER,
-        /** What the status says of a node. */
+        /** The cluster status, with one result for each node. */
         STATUS,
-        /** The node's agent. */
+        /** A report from the node's agent. */
         AGENT
     }
 
@@ -65,32 +65,35 @@ public enum Check {
         this.critical = critical;
     }
 
-    /** As it is typed and shown. */
+    /** Returns the name of the check as it is used on the command line and in output. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** There is one answer for all nodes. */
+    /** Returns true if the check has one result for the whole cluster. */
     public boolean isOfCluster() {
         return source == Source.CLUSTER;
     }
 
-    /** The status is not enough: every agent has to be asked. */
+    /** Returns true if the cluster status is not sufficient, and every agent must be queried. */
     public boolean needsAgents() {
         return source == Source.AGENT;
     }
 
-    /** Empty where there is nothing to count. */
+    /** Returns the default thresholds, or empty if the check has no numeric value. */
     Optional<Thresholds> standard() {
         return unit.map(counted -> new Thresholds(counted, warning, critical));
     }
 
-    /** @throws IllegalArgumentException if there is no such check; the message names those that there are */
+    /**
+     * Returns the check with the given name.
+     *
+     * @throws IllegalArgumentException if there is no such check; the message lists the valid names
+     */
     public static Check parse(String word) {
         return Arrays.stream(values())
                 .filter(check -> check.word().equals(word))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("'" + word + "', expected one of "
-                        + Arrays.stream(values()).map(Check::word).collect(Collectors.joining(", "))));
+                .orElseThrow(() -> new IllegalArgumentException("invalid value \"" + word + "\": expected one of " + Arrays.stream(values()).map(Check::word).collect(Collectors.joining(", "))));
     }
 }

@@ -27,13 +27,13 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** Says of each thing that people watch whether it is well. */
+/** Runs health checks on the cluster and its nodes. */
 @Command(
         name = "check",
         sortOptions = false,
         description = {
-            "Checks the cluster and every node, for people and for monitoring systems.",
-            "Each check is OK, WARNING, CRITICAL or UNKNOWN."
+            "Run health checks on the cluster and every node, for operators and monitoring systems.",
+            "Each check reports OK, WARNING, CRITICAL or UNKNOWN."
         },
         footer = {"  clusterctl check", "  clusterctl check lag --node n2 --warning lag=64MB"})
 public final class CheckCommand implements Callable<Integer> {
@@ -50,35 +50,33 @@ public final class CheckCommand implements Callable<Integer> {
             arity = "0..*",
             completionCandidates = Names.class,
             description =
-                    "Standard: all. Of the cluster: quorum, primary, sync, pause, backup; of each node: role, lag, guard, raft,"
-                            + " slots, archive, disk, clock.")
+                    "Checks to run. Default: all. For the cluster: quorum, primary, sync, pause, backup. For each node: role, lag, guard, raft," + " slots, archive, disk, clock, load.")
     private List<String> names = new ArrayList<>();
 
     @Option(
             names = "--node",
             paramLabel = "NODE",
             converter = NodeNameConverter.class,
-            description = "Only this node's checks, and those of the cluster only if they are named.")
+            description = "Check only this node. Cluster-wide checks then run only if you name them.")
     private @Nullable String node;
 
     @Option(
             names = FOR_PLUGIN,
-            description = "One line with performance data, and the exit codes of monitoring plugins: 0 OK, 1 WARNING,"
-                    + " 2 CRITICAL, 3 UNKNOWN.")
+            description = "Print one line with performance data, and use the exit codes of monitoring plugins: 0 OK, 1 WARNING," + " 2 CRITICAL, 3 UNKNOWN.")
     private boolean isForPlugin;
 
     @Option(
             names = "--warning",
             paramLabel = "CHECK=AMOUNT",
             converter = LimitConverter.class,
-            description = "Warn from there on: lag=64MB, slots=5GB, archive=32, raft=20, clock=500ms, disk=25%%.")
+            description = "Set a WARNING threshold, such as lag=64MB, slots=5GB, archive=32, raft=20, clock=500ms or disk=25%%.")
     private List<Limit> warnings = new ArrayList<>();
 
     @Option(
             names = "--critical",
             paramLabel = "CHECK=AMOUNT",
             converter = LimitConverter.class,
-            description = "The same for CRITICAL.")
+            description = "Set a CRITICAL threshold, in the same format as --warning.")
     private List<Limit> criticals = new ArrayList<>();
 
     public CheckCommand(Invocation invocation) {
@@ -111,7 +109,7 @@ public final class CheckCommand implements Callable<Integer> {
         return new Checkup(status, answers, new Limits(warnings, criticals)).run(wanted, Optional.ofNullable(node));
     }
 
-    /** Each once, in their own order. */
+    /** Returns the requested checks without duplicates, in their declaration order. */
     private List<Check> wanted() {
         if (names.isEmpty()) {
             return Arrays.stream(Check.values())
@@ -132,8 +130,7 @@ public final class CheckCommand implements Callable<Integer> {
         if (node != null && !members.contains(node)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--node: '" + node + "' is no node of cluster " + status.getCluster() + ", expected one of "
-                            + String.join(", ", members));
+                    "invalid value \"" + node + "\" for --node: expected a node of cluster " + status.getCluster() + " (" + String.join(", ", members) + ")");
         }
     }
 
@@ -149,9 +146,10 @@ public final class CheckCommand implements Callable<Integer> {
     }
 
     /**
-     * How a monitoring system is told that something was typed wrong: it reads stdout, and takes our code for that as CRITICAL.
+     * Reports a usage error as UNKNOWN on stdout if {@code --nagios} was given. A monitoring system reads only stdout,
+     * and would interpret the normal exit code for usage errors as CRITICAL.
      *
-     * @return empty when none asks
+     * @return the exit code, or empty if {@code --nagios} was not given
      */
     public static Optional<Integer> refusal(Shell shell, ParameterException wrong, String... typed) {
         if (!List.of(typed).contains(FOR_PLUGIN)) {
@@ -161,14 +159,14 @@ public final class CheckCommand implements Callable<Integer> {
         return Optional.of(Verdict.UNKNOWN.exitCode());
     }
 
-    /** What a shell may complete. */
+    /** The completion candidates for the CHECK parameter. */
     static final class Names extends Candidates {
         Names() {
             super(Arrays.stream(Check.values()).map(Check::word).toList());
         }
     }
 
-    /** Reads what was typed. */
+    /** Parses the value of {@code --warning} or {@code --critical}. */
     static final class LimitConverter implements ITypeConverter<Limit> {
         @Override
         public Limit convert(String text) {

@@ -15,20 +15,28 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Brings every check its facts. */
+/** Runs checks, and supplies each of them with the data that it needs. */
 public final class Checkup {
     private final ClusterStatus status;
     private final Map<String, NodeAnswer> answers;
     private final Limits limits;
 
-    /** @param answers what came of asking each agent, by node; empty when no check needs it */
+    /**
+     * Creates a runner for the given status and agent reports.
+     *
+     * @param answers the result of querying each agent, by node name; empty if no check needs them
+     */
     public Checkup(ClusterStatus status, Map<String, NodeAnswer> answers, Limits limits) {
         this.status = status;
         this.answers = answers;
         this.limits = limits;
     }
 
-    /** @param node whose checks are wanted; empty for all */
+    /**
+     * Runs the given checks and returns their results.
+     *
+     * @param node the node to check; empty for all nodes
+     */
     public List<Finding> run(Collection<Check> checks, Optional<String> node) {
         Stream<Finding> ofCluster = checks.stream()
                 .filter(Check::isOfCluster)
@@ -42,7 +50,10 @@ public final class Checkup {
         return Stream.concat(ofCluster, ofNodes).toList();
     }
 
-    /** An earlier agent does not report its protection. Its node must not turn a whole check into UNKNOWN during an upgrade. */
+    /**
+     * Returns true if the member's agent does not report its load protection, as is the case for older agents. Such a
+     * node must not turn the overall result into UNKNOWN during a rolling upgrade.
+     */
     private boolean omitsProtection(MemberStatus member) {
         return Optional.ofNullable(answers.get(nameOf(member)))
                 .flatMap(Checkup::replyOf)
@@ -50,7 +61,11 @@ public final class Checkup {
                 .isPresent();
     }
 
-    /** @param member of no interest for a check of the cluster */
+    /**
+     * Evaluates one check.
+     *
+     * @param member the node to check; ignored for a cluster-wide check
+     */
     private Judgement judge(Check check, MemberStatus member) {
         return switch (check) {
             case QUORUM -> ClusterChecks.quorum(status);
@@ -77,11 +92,14 @@ public final class Checkup {
     private Judgement told(MemberStatus member, Function<CheckNodeReply, Judgement> judge) {
         NodeAnswer answer = answers.get(nameOf(member));
         return answer == null
-                ? Judgement.unknown("its agent was not asked")
+                ? Judgement.unknown("the agent was not queried")
                 : answer.outcome().accept(new Answered(judge));
     }
 
-    /** An agent that does not answer is a reason to act; one of a version that cannot tell is none. */
+    /**
+     * Evaluates an agent's response. An agent that does not respond is CRITICAL, whereas one whose version does not
+     * support the request is only UNKNOWN.
+     */
     private record Answered(Function<CheckNodeReply, Judgement> judge)
             implements Outcome.Handler<CheckNodeReply, Judgement> {
         @Override
@@ -91,7 +109,7 @@ public final class Checkup {
 
         @Override
         public Judgement refused(String reason) {
-            return Judgement.unknown("its agent does not tell: " + reason);
+            return Judgement.unknown("the agent did not report this information: " + reason);
         }
 
         @Override
@@ -101,7 +119,7 @@ public final class Checkup {
 
         @Override
         public Judgement unreached(String reason) {
-            return Judgement.critical("its agent does not answer: " + reason);
+            return Judgement.critical("the agent does not respond: " + reason);
         }
 
         @Override

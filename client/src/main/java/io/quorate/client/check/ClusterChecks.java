@@ -12,9 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Checks with one answer for all nodes. What no majority has confirmed is not known, except that there is none. */
+/**
+ * The checks that have one result for the whole cluster. If no majority has confirmed the status, all of them are
+ * UNKNOWN except the quorum check.
+ */
 final class ClusterChecks {
-    private static final Judgement UNCONFIRMED = Judgement.unknown("no majority of the voters answers");
+    private static final Judgement UNCONFIRMED = Judgement.unknown("no majority of the voters is responding");
     private static final Set<String> NOT_RESTORABLE = Set.of(
             "proof_failed",
             "backup_overdue",
@@ -30,15 +33,15 @@ final class ClusterChecks {
 
     static Judgement quorum(ClusterStatus status) {
         return isConfirmed(status)
-                ? Judgement.ok("a majority of the voters answers, " + status.getCoordinator() + " coordinates")
-                : Judgement.critical("no majority of the voters answers");
+                ? Judgement.ok("a majority of the voters is responding, and " + status.getCoordinator() + " is the coordinator")
+                : Judgement.critical("no majority of the voters is responding");
     }
 
     static Judgement primary(ClusterStatus status) {
         if (!isConfirmed(status)) {
             return UNCONFIRMED;
         }
-        String writable = "clients can write on " + status.getPrimary() + ", epoch " + status.getEpoch();
+        String writable = status.getPrimary() + " accepts writes in epoch " + status.getEpoch();
         return WritablePrimary.obstacle(status)
                 .map(Judgement::critical)
                 .or(() -> WritablePrimary.uncertainty(status).map(Judgement::unknown))
@@ -53,7 +56,7 @@ final class ClusterChecks {
             return UNCONFIRMED;
         }
         if (status.getSettings().getDurability() == Durability.DURABILITY_ASYNC) {
-            return Judgement.ok("durability async: no write waits for a standby");
+            return Judgement.ok("durability is async: commits do not wait for a standby");
         }
         if (!WritablePrimary.isEstablished(status)) {
             return Judgement.warning("epoch " + status.getEpoch() + " is not established yet");
@@ -65,10 +68,10 @@ final class ClusterChecks {
             String holder = status.getSync().getHolder();
             return standbys == 0
                     ? Judgement.ok(holder + " is the only node with data")
-                    : Judgement.warning(holder + " is alone: what it acknowledges now is on no standby");
+                    : Judgement.warning(holder + " has no synchronous standby: newly acknowledged writes are not on any standby");
         }
-        String text = "each write is on " + actual + " of " + status.getSync().getMembersCount() + " standbys as well";
-        return actual >= wanted ? Judgement.ok(text) : Judgement.warning(text + ", and " + wanted + " are wanted");
+        String text = "each commit is confirmed by " + actual + " of " + status.getSync().getMembersCount() + " standbys";
+        return actual >= wanted ? Judgement.ok(text) : Judgement.warning(text + ", but " + wanted + " confirmations are configured");
     }
 
     static Judgement pause(ClusterStatus status) {
@@ -77,22 +80,22 @@ final class ClusterChecks {
         }
         String by = status.getPause().getRequestedBy();
         return switch (status.getPause().getKind()) {
-            case KIND_RUNNING -> Judgement.ok("automatic actions are on");
+            case KIND_RUNNING -> Judgement.ok("automatic actions are enabled");
             case KIND_PAUSED ->
                 Judgement.warning("paused" + (by.isEmpty() ? "" : " by " + by) + ": no automatic failover");
             case KIND_RESUMING -> Judgement.warning("resuming: no automatic failover yet");
-            case KIND_UNSPECIFIED, UNRECOGNIZED -> Judgement.unknown("whether the cluster is paused is not known");
+            case KIND_UNSPECIFIED, UNRECOGNIZED -> Judgement.unknown("could not determine whether the cluster is paused");
         };
     }
 
-    /** Not for the archive, which has a check of its own. */
+    /** Checks the backups. A stuck archiver is ignored here, because the archive has its own check. */
     static Judgement backup(ClusterStatus status) {
         if (!isConfirmed(status)) {
             return UNCONFIRMED;
         }
         Optional<BackupState> told = BackupState.of(status);
         if (told.isEmpty()) {
-            return Judgement.ok("no backups");
+            return Judgement.ok("backups are not configured");
         }
         BackupState state = told.get();
         List<String> alarms = state.alarms().stream()
@@ -105,7 +108,7 @@ final class ClusterChecks {
                     : Judgement.warning(text);
         }
         if (state.areWanted() && !BackupState.isReportedByPrimary(status)) {
-            return Judgement.unknown("no primary reports on the backups; " + state.words());
+            return Judgement.unknown("no primary is reporting the backup status; " + state.words());
         }
         boolean isUnproved = state.areWanted()
                 && (state.backupAge().isEmpty() || state.proofAge().isEmpty());

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What came of one check.
+ * The result of one check.
  *
- * @param node empty for the cluster as a whole
+ * @param node the checked node; empty for a cluster-wide check
  */
 public record Finding(Check check, Optional<String> node, Judgement judgement) {
-    /** With the sentence that explains it and the figures that it rests on. */
+    /** A verdict, with the message that explains it and the measured values that it is based on. */
     public record Judgement(Verdict verdict, String text, List<Figure> figures) {
         public Judgement {
             figures = List.copyOf(figures);
@@ -31,7 +31,7 @@ public record Finding(Check check, Optional<String> node, Judgement judgement) {
             return new Judgement(Verdict.UNKNOWN, text, List.of());
         }
 
-        /** By a figure alone. */
+        /** Creates a result whose verdict follows from comparing one value with its thresholds. */
         static Judgement by(Thresholds thresholds, long value, String text) {
             return new Judgement(thresholds.judge(value), text, List.of(new Figure("", value, thresholds)));
         }
@@ -41,6 +41,10 @@ public record Finding(Check check, Optional<String> node, Judgement judgement) {
         }
     }
 
-    /** @param name tells several figures of one check apart; empty where there is one */
+    /**
+     * A measured value and its thresholds.
+     *
+     * @param name distinguishes several values of one check; empty if the check has only one
+     */
     public record Figure(String name, long value, Thresholds thresholds) {}
 }

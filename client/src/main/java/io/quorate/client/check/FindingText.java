@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** {@code clusterctl check}: what came of every check. */
+/** Formats the results of {@code clusterctl check}. */
 public final class FindingText {
     private static final List<String> HEADINGS = List.of("NODE", "CHECK", "VERDICT", "WHY");
 
     private FindingText() {}
 
-    /** Lines, each ended by a line feed. */
+    /** Returns the results as a table. Each line ends with a line feed. */
     public static String table(List<Finding> findings, Style style) {
         TextTable table = new TextTable(HEADINGS, Set.of());
         for (Finding finding : findings) {
@@ -40,7 +40,7 @@ public final class FindingText {
         };
     }
 
-    /** An array of findings. */
+    /** Returns the results as a JSON array. */
     public static String json(List<Finding> findings) {
         return JsonText.of(json -> json.array(elements -> {
             for (Finding finding : findings) {

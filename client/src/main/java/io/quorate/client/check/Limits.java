@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** The thresholds of all checks that have some. */
+/** The thresholds of all checks that have thresholds. */
 public final class Limits {
     private final Map<Check, Thresholds> thresholds = new EnumMap<>(Check.class);
 
-    /** The standard ones, but for those that are given. */
+    /** Creates the default thresholds, overridden by the given limits. */
     public Limits(Collection<Limit> warnings, Collection<Limit> criticals) {
         for (Check check : Check.values()) {
             check.standard().ifPresent(standard -> thresholds.put(check, standard));
@@ -22,14 +22,23 @@ public final class Limits {
                 limit.check(), (check, old) -> new Thresholds(old.unit(), old.warning(), limit.value())));
     }
 
-    /** @param check one that has thresholds */
+    /**
+     * Returns the thresholds of the check.
+     *
+     * @param check a check that has thresholds
+     */
     Thresholds of(Check check) {
         return Objects.requireNonNull(thresholds.get(check), check::word);
     }
 
-    /** One threshold, as it was typed. */
+    /** One threshold from the command line. */
     public record Limit(Check check, long value) {
-        /** @throws IllegalArgumentException if it is not {@code CHECK=AMOUNT}; the message says what is allowed */
+        /**
+         * Parses a threshold.
+         *
+         * @throws IllegalArgumentException if the text is not {@code CHECK=AMOUNT}; the message describes the expected
+         *     format
+         */
         public static Limit parse(String text) {
             String[] parts = text.split("=", 2);
             Check check = Arrays.stream(Check.values())
@@ -43,7 +52,7 @@ public final class Limits {
             return Arrays.stream(Check.values())
                     .filter(check -> check.standard().isPresent())
                     .map(Check::word)
-                    .collect(Collectors.joining(", ", "one of ", ", with = and an amount"));
+                    .collect(Collectors.joining(", ", "one of ", ", followed by = and an amount"));
         }
     }
 }

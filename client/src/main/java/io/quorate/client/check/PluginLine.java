@@ -9,15 +9,17 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The one line that a monitoring system reads, with performance data behind a bar, as the development guidelines of the Monitoring
- * Plugins want it (sections "Plugin Output" and "Performance data").
+ * Formats the single output line for a monitoring system, with performance data after a vertical bar, as the Monitoring
+ * Plugins development guidelines specify (sections "Plugin Output" and "Performance data").
  */
 public final class PluginLine {
     private static final String SERVICE = "QUORATE";
 
     private PluginLine() {}
 
-    /** Ended by a line feed. What is not well comes first, the worst before the others. */
+    /**
+     * Returns the line for the given results, ending with a line feed. Checks that are not OK are listed, worst first.
+     */
     public static String of(List<Finding> findings) {
         Verdict verdict = Verdict.worst(
                 findings.stream().map(finding -> finding.judgement().verdict()).toList());
@@ -34,20 +36,23 @@ public final class PluginLine {
         return line(verdict, text, figures);
     }
 
-    /** When there was nothing to check with. */
+    /** Returns the line for a failure that prevented the checks from running. */
     public static String of(Verdict verdict, String text) {
         return line(verdict, text, "");
     }
 
     private static String line(Verdict verdict, String text, String figures) {
-        // A bar or a line's end in a message would end the text.
+        // A vertical bar or a line break in the message would end the text part.
         String clean = text.replaceAll("\\s+", " ").replace('|', '/');
         return SERVICE + " " + verdict.name() + ": " + clean + (figures.isEmpty() ? "" : " | " + figures) + "\n";
     }
 
     private record Reason(Optional<String> node, String text) {}
 
-    /** What has one reason is told once: all checks of a node whose agent is gone. */
+    /**
+     * Joins the results into one text. Checks of a node that have the same message are grouped, such as all checks of a
+     * node whose agent is down.
+     */
     private static String sentences(List<Finding> findings) {
         Map<Reason, String> checksByReason = new LinkedHashMap<>();
         for (Finding finding : findings) {
@@ -68,7 +73,7 @@ public final class PluginLine {
                 + finding.check().word()
                 + (figure.name().isEmpty() ? "" : "_" + figure.name());
         Thresholds thresholds = figure.thresholds();
-        // "20:" is the range from 20 up, "20" that from 0 to 20; outside of it there is an alarm.
+        // The range "20:" means 20 or more, and "20" means 0 to 20. A value outside the range raises an alert.
         String range = thresholds.isLeast() ? ":" : "";
         return label + "=" + figure.value() + thresholds.unit().symbol() + ";" + thresholds.warning() + range + ";"
                 + thresholds.critical() + range;

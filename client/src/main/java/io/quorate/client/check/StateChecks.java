@@ -8,31 +8,29 @@ import io.quorate.common.status.MemberView;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 
-/** Checks of one node by what the status says of it. */
+/** The checks of one node that are based on the cluster status. */
 final class StateChecks {
     private StateChecks() {}
 
     static Judgement role(ClusterStatus status, MemberStatus member) {
         MemberView view = MemberView.of(member);
         if (view.state().isEmpty()) {
-            return Judgement.unknown("what it does is not known");
+            return Judgement.unknown("the state of the node is unknown");
         }
         MemberState state = view.state().get();
         return switch (state) {
             case RUNNING -> running(status, view);
             case STREAMING -> streaming(view, MemberHealth.of(member));
             case CATCHING_UP, CLONING, REWINDING, STARTING ->
-                Judgement.warning("is " + state.word()
-                        + view.operation().map(text -> " (" + text + ")").orElse(""));
+                Judgement.warning("the node is " + state.word() + view.operation().map(text -> " (" + text + ")").orElse(""));
             case STOPPED -> Judgement.critical("PostgreSQL is stopped");
-            case FENCED -> Judgement.critical("is fenced: it accepts no writes and does not stream");
-            case UNREACHABLE -> Judgement.critical("its agent does not report");
+            case FENCED -> Judgement.critical("the node is fenced: it accepts no writes and does not stream WAL");
+            case UNREACHABLE -> Judgement.critical("the agent is not reporting its status");
         };
     }
 
     private static Judgement streaming(MemberView view, MemberHealth health) {
-        String text = "standby, streams"
-                + view.upstream().map(from -> " from " + from).orElse("");
+        String text = "standby, streaming" + view.upstream().map(from -> " from " + from).orElse("");
         return health.replayStop()
                 .or(health::refusal)
                 .map(why -> Judgement.warning(text + ", but " + why))
@@ -47,24 +45,24 @@ final class StateChecks {
             case PRIMARY ->
                 status.hasLease() && status.getLease().getHolder().equals(view.name())
                         ? Judgement.ok("primary, epoch " + status.getLease().getEpoch())
-                        : Judgement.critical("says that it is primary, and does not hold the lease");
-            case STANDBY, UNKNOWN -> Judgement.unknown("what its PostgreSQL is is not known");
+                        : Judgement.critical("the node reports that it is the primary, but does not hold the lease");
+            case STANDBY, UNKNOWN -> Judgement.unknown("the role of the PostgreSQL server is unknown");
         };
     }
 
     static Judgement lag(ClusterStatus status, MemberStatus member, Thresholds thresholds) {
         MemberView view = MemberView.of(member);
         if (view.role() == MemberRole.WITNESS) {
-            return Judgement.ok("a witness has no PostgreSQL");
+            return Judgement.ok("a witness has no PostgreSQL server");
         }
         if (view.isIn(MemberState.UNREACHABLE)) {
-            return Judgement.critical("its agent does not report");
+            return Judgement.critical("the agent is not reporting its status");
         }
         if (view.name().equals(status.getPrimary())) {
-            return Judgement.ok("is the primary");
+            return Judgement.ok("the node is the primary");
         }
         return view.lagBytes()
                 .map(lag -> Judgement.by(thresholds, lag, Unit.BYTES.text(lag) + " behind the primary"))
-                .orElseGet(() -> Judgement.unknown("how far it is behind the primary is not known"));
+                .orElseGet(() -> Judgement.unknown("the replication lag is unknown"));
     }
 }

@@ -1,6 +1,6 @@
 package io.quorate.client.check;
 
-/** From where on something is worth a look, and where somebody has to act. */
+/** The values beyond which a check reports WARNING and CRITICAL. */
 public record Thresholds(Unit unit, long warning, long critical) {
     Verdict judge(long value) {
         if (isBeyond(value, critical)) {
@@ -13,7 +13,7 @@ public record Thresholds(Unit unit, long warning, long critical) {
         return isLeast() ? value < threshold : value > threshold;
     }
 
-    /** They say how much there has to be at least, not at most. */
+    /** Returns true if the thresholds are lower bounds instead of upper bounds. */
     public boolean isLeast() {
         return unit == Unit.PERCENT_FREE;
     }

@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What thresholds and figures are counted in. */
+/** The unit of a threshold or a measured value. */
 public enum Unit {
-    BYTES("B", "a number with kB, MB, GB or TB"),
-    MILLISECONDS("ms", "a number with ms, s or m"),
+    BYTES("B", "a number followed by kB, MB, GB or TB"),
+    MILLISECONDS("ms", "a number followed by ms, s or m"),
     COUNT("", "a number"),
-    /** Of what there is: less is worse. */
+    /** The free share of the total space. Lower values are worse. */
     PERCENT_FREE("%", "a percentage");
 
     private static final Pattern TEXT = Pattern.compile("([0-9]{1,9}(?:\\.[0-9]{1,3})?) ?([A-Za-z%]*)");
@@ -28,12 +28,16 @@ public enum Unit {
         this.allowed = allowed;
     }
 
-    /** As monitoring plugins write it behind a number. */
+    /** Returns the unit suffix that monitoring plugins use in performance data. */
     public String symbol() {
         return symbol;
     }
 
-    /** @throws IllegalArgumentException if it is not such an amount; the message says what is allowed */
+    /**
+     * Parses an amount in this unit.
+     *
+     * @throws IllegalArgumentException if the text is not such an amount; the message describes the expected format
+     */
     long parse(String text) {
         Optional<Long> amount = this == MILLISECONDS ? Durations.parseMillis(text) : parseNumber(text);
         return amount.orElseThrow(() -> new IllegalArgumentException("'" + text + "', expected " + allowed));

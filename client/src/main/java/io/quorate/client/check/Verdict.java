@@ -3,7 +3,10 @@ package io.quorate.client.check;
 import java.util.Collection;
 import java.util.Comparator;
 
-/** What came of a check, in the words and with the exit codes of monitoring plugins. The better one first. */
+/**
+ * The result of a check, with the names and exit codes that monitoring plugins use. The constants are ordered from best
+ * to worst.
+ */
 public enum Verdict {
     OK(0),
     UNKNOWN(3),
@@ -16,12 +19,12 @@ public enum Verdict {
         this.exitCode = exitCode;
     }
 
-    /** Of a plugin that ends with this verdict. */
+    /** Returns the exit code of a monitoring plugin for this verdict. */
     public int exitCode() {
         return exitCode;
     }
 
-    /** OK when there is none. */
+    /** Returns the worst of the verdicts, or OK if there are none. */
     public static Verdict worst(Collection<Verdict> verdicts) {
         return verdicts.stream().max(Comparator.naturalOrder()).orElse(OK);
     }

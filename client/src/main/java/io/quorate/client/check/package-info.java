@@ -1,7 +1,8 @@
 /**
- * Pure: what {@code clusterctl check} makes of a status and of what each agent tells about its host. What is not known is UNKNOWN, never
- * OK. One method for each check in {@code ClusterChecks}, {@code StateChecks} and {@code AgentChecks}; their thresholds stand in {@link
- * io.quorate.client.check.Check}. Start reading at {@link io.quorate.client.check.Checkup}.
+ * Evaluates the checks of {@code clusterctl check} from the cluster status and each agent's report on its host, without
+ * side effects. Missing information gives UNKNOWN, never OK. Each check is one method in {@code ClusterChecks},
+ * {@code StateChecks} or {@code AgentChecks}, and the default thresholds are in {@link io.quorate.client.check.Check}.
+ * Start reading at {@link io.quorate.client.check.Checkup}.
  */
 @NullMarked
 package io.quorate.client.check;

@@ -7,7 +7,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** The version that the build wrote into {@code version.txt} beside this class. */
+/** Reads the version that the build writes into the resource {@code version.txt} next to this class. */
 final class BuildVersion {
     private BuildVersion() {}
 
@@ -15,7 +15,7 @@ final class BuildVersion {
         try (InputStream text = requireNonNull(BuildVersion.class.getResourceAsStream("version.txt"), "version.txt")) {
             return new String(text.readAllBytes(), StandardCharsets.UTF_8).strip();
         } catch (IOException failure) {
-            throw new UncheckedIOException("reading version.txt of clusterctl's jar", failure);
+            throw new UncheckedIOException("could not read version.txt from the clusterctl jar", failure);
         }
     }
 }

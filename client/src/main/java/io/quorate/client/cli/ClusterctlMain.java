@@ -15,11 +15,11 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** The program {@code clusterctl}. */
+/** The entry point of {@code clusterctl}. */
 public final class ClusterctlMain {
     private ClusterctlMain() {}
 
-    /** Ends the process with one of {@link ExitCode}. */
+    /** Runs the command and exits with an {@link ExitCode}. */
     public static void main(String[] args) {
         Shell shell = Shell.ofProcess();
         prepare(AccessChoice.mayBeNeeded(shell.environment(), args));
@@ -29,9 +29,9 @@ public final class ClusterctlMain {
         System.exit(status);
     }
 
-    /** For the whole process, before its first connection. */
+    /** Applies process-wide network and TLS settings. This must be called before the first connection. */
     static void prepare(boolean isTls) {
-        // Else 'follow' and 'wait' would miss a node for 10 s after its name is back.
+        // Otherwise 'follow' and 'wait' would not find a node for 10 s after its host name resolves again.
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
         HeadStart.forCalls(isTls);
         if (isTls) {
@@ -43,11 +43,11 @@ public final class ClusterctlMain {
     }
 
     /**
-     * Runs clusterctl in this process, where no person sits: for a program that asks so often that a process for each question would cost
-     * more than the answers.
+     * Runs clusterctl non-interactively in this process. This is for programs that query so often that starting a
+     * process each time would cost more than the queries.
      *
-     * @param environment with {@code CLUSTERCTL_ENDPOINTS}, unless the arguments name them
-     * @return one of {@link ExitCode}
+     * @param environment must contain {@code CLUSTERCTL_ENDPOINTS}, unless the arguments specify the endpoints
+     * @return the number of an {@link ExitCode}
      */
     public static int run(Map<String, String> environment, PrintWriter out, PrintWriter err, String... args) {
         BufferedReader nobody = new BufferedReader(Reader.nullReader());
@@ -65,7 +65,8 @@ public final class ClusterctlMain {
             try {
                 return plain.get().call();
             } catch (Mistake mistake) {
-                // Nobody was asked yet, and picocli knows how to tell it.
+                // No agent has been contacted yet, so run the command again through picocli, which formats the usage
+                // error.
                 return RootCommand.run(shell, args);
             } catch (Exception bug) {
                 return admit(shell, bug);
@@ -74,7 +75,10 @@ public final class ClusterctlMain {
         return RootCommand.run(shell, args);
     }
 
-    /** A bug tells nothing about what happened in the cluster. */
+    /**
+     * Reports an internal error. The exit code says that the outcome is unknown, because a bug reveals nothing about
+     * what happened in the cluster.
+     */
     static int admit(Shell shell, Exception bug) {
         shell.err().println("clusterctl: internal error, please report it: " + bug);
         return ExitCode.OUTCOME_UNKNOWN.number();

@@ -33,7 +33,10 @@ import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** The commands below clusterctl. Each is made only when it is asked for: picocli reads its annotations then, which takes a while. */
+/**
+ * Creates the subcommands of clusterctl. Each is created only on demand, because picocli needs noticeable time to read
+ * its annotations.
+ */
 final class CommandSet {
     static final List<CommandGroup> GROUPS = List.of(
             CommandGroup.of("Monitoring", "status", "check", "wait", "events", "history", "explain", "lease"),
@@ -44,7 +47,7 @@ final class CommandSet {
             CommandGroup.of("Client connections", "uri", "follow"),
             CommandGroup.of("Other commands", "completion", "version"));
 
-    /** In the order of the help. */
+    /** The command names, in the order in which the help lists them. */
     static final List<String> NAMES = names();
 
     /** The former name of {@code detach}, which remains as a hidden alias. */
@@ -66,7 +69,10 @@ final class CommandSet {
         return NAMES.contains(word) || word.equals(DETACH_ALIAS);
     }
 
-    /** The first word that is a command's name; whatever stands before it is an option of clusterctl, the value of one, or wrong. */
+    /**
+     * Returns the first argument that is a command name. Any argument before it is a global option, the value of one,
+     * or an error.
+     */
     static Optional<String> firstIn(String... typed) {
         for (String word : typed) {
             if (isCommand(word)) {
@@ -76,7 +82,11 @@ final class CommandSet {
         return Optional.empty();
     }
 
-    /** @return an object with the annotation {@link Command}, or a {@link CommandLine} with commands of its own */
+    /**
+     * Creates the command with the given name.
+     *
+     * @return an object annotated with {@link Command}, or a {@link CommandLine} that has subcommands
+     */
     static Object make(String name, Invocation invocation) {
         return switch (name) {
             case "status" -> new StatusCommand(invocation);
@@ -105,7 +115,7 @@ final class CommandSet {
             case "follow" -> new FollowCommand(invocation);
             case "completion" -> new CompletionCommand(invocation);
             case "version" -> new VersionCommand(invocation);
-            default -> throw new IllegalArgumentException("command '" + name + "': expected one of " + NAMES);
+            default -> throw new IllegalArgumentException("invalid value \"" + name + "\" for the command: expected one of " + NAMES);
         };
     }
 }

@@ -4,22 +4,26 @@ import java.security.Security;
 import java.util.Set;
 
 /**
- * Spares clusterctl what Java's TLS makes ready for connections to anybody: it talks to one cluster, whose authority it has been given. Takes longer
- * than the answer otherwise.
+ * Disables the parts of Java's TLS initialization that are needed only for connecting to arbitrary servers. clusterctl
+ * connects to one cluster whose CA certificate it has, and the full initialization would take longer than the request.
  */
 final class LeanTls {
     private static final String PROVIDER = "security.provider.";
 
-    /** Those that a connection with elliptic curves needs. */
+    /** The security providers that a TLS connection with elliptic curves needs. */
     private static final Set<String> NEEDED = Set.of("SUN", "SunEC", "SunJSSE", "SunJCE");
 
     private LeanTls() {}
 
-    /** For the whole process, before its first connection: no library's business. */
+    /**
+     * Applies the settings. They affect the whole process, so only the main program may call this, before its first
+     * connection.
+     */
     static void install() {
-        // The certificates that the machine trusts are looked at even where none of them counts.
+        // The JDK would load the system trust store even though none of its certificates is used.
         System.setProperty("javax.net.ssl.trustStore", "NONE");
-        // Every node has a key on this curve. Otherwise a key on another one is made for each connection, too.
+        // Every node's key uses this curve. By default, the JDK would also generate a key on another curve for each
+        // connection.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
         String first = Security.getProperty(PROVIDER + 1);
         for (int i = 2; Security.getProperty(PROVIDER + i) != null; i++) {

@@ -14,8 +14,9 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 
 /**
- * A question as it is mostly typed: the command's name, and no options but those of all commands. It is understood without picocli, which
- * takes as long to get ready as a cluster takes to answer. Whatever else was typed is left to picocli, also every mistake.
+ * Parses the most common command lines without picocli: the name of a read-only command, with global options only.
+ * Initializing picocli takes as long as the cluster takes to respond. Any other command line, including every invalid
+ * one, is left to picocli.
  */
 final class PlainQuestion {
     private final GlobalOptions options = new GlobalOptions();
@@ -24,7 +25,7 @@ final class PlainQuestion {
 
     private PlainQuestion() {}
 
-    /** @return the command, ready to be called; empty when this is for picocli */
+    /** Returns the command, ready to be called, or empty if picocli must parse the arguments. */
     static Optional<Callable<Integer>> read(Shell shell, String... typed) {
         PlainQuestion question = new PlainQuestion();
         return question.takeAll(typed) && question.words.size() == 1
@@ -49,7 +50,10 @@ final class PlainQuestion {
         return true;
     }
 
-    /** @return false for another option, one that was given before, or a value that is not plainly right */
+    /**
+     * Applies a global option. Returns false for any other option, a repeated option, or a value that is not clearly
+     * valid.
+     */
     private boolean take(String option, String value) {
         String name = option.equals("-o") ? "--output" : option;
         return given.add(name) && !value.startsWith("-") && !CommandSet.isCommand(value) && options.take(name, value);

@@ -14,18 +14,19 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands in for Java's TLS in the process of clusterctl, which speaks to agents without it. gRPC's transport has TLS made ready before any
- * connection, with every certificate that the machine trusts, and that takes longer than to ask a cluster. Whoever does want TLS here is refused.
+ * Replaces Java's default TLS context with a stub when clusterctl connects in plaintext. The gRPC transport initializes
+ * TLS before any connection, including the whole system trust store, and that takes longer than querying the cluster.
+ * Any attempt to use TLS through this stub fails.
  */
 final class PlaintextOnly extends SSLContextSpi {
     private static final String PROVIDER = "security.provider.";
 
     private PlaintextOnly() {}
 
-    /** For the whole process: no library's business. */
+    /** Installs the stub. It affects the whole process, so only the main program may call this. */
     static void install() {
-        // The transport also looks through all providers of cryptography, and thereby loads them. The first one stands
-        // for the others.
+        // The transport also iterates over all security providers, which loads them. Replace the others with the first
+        // one to avoid that.
         String first = Security.getProperty(PROVIDER + 1);
         for (int i = 2; Security.getProperty(PROVIDER + i) != null; i++) {
             Security.setProperty(PROVIDER + i, first);
@@ -34,7 +35,7 @@ final class PlaintextOnly extends SSLContextSpi {
     }
 
     private static UnsupportedOperationException refusal() {
-        return new UnsupportedOperationException("clusterctl connects without TLS");
+        return new UnsupportedOperationException("TLS is disabled because clusterctl is using plaintext connections");
     }
 
     @Override

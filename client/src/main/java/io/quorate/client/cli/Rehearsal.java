@@ -29,8 +29,9 @@ import java.util.List;
 import java.util.ServiceLoader;
 
 /**
- * Runs what is asked most often, with an agent of its own for the answers: the JVM records meanwhile which classes that takes
- * ({@code libexec/record-classes} of the distribution). It needs no cluster and changes nothing.
+ * Runs the most common commands against a fake agent, so that the JVM can record the loaded classes in a class data
+ * archive (see {@code libexec/record-classes} in the distribution). This training run needs no cluster and changes
+ * nothing.
  */
 public final class Rehearsal {
     private static final List<String> COMMANDS =
@@ -39,21 +40,24 @@ public final class Rehearsal {
     private Rehearsal() {}
 
     /**
-     * Ends the process with the code of the first command that did not succeed, else with 0.
+     * Runs the commands, and exits with the code of the first one that failed, or with 0.
      *
-     * @param args an empty directory for keys, which the caller removes
+     * @param args one argument: an empty directory for keys, which the caller must remove
      */
     public static void main(String[] args) throws IOException {
         Shell shell = Shell.ofProcess();
         ClusterctlMain.prepare(true);
         loadProviders();
         int status = runWithTls(shell, Path.of(args[0]));
-        // From here on this process knows no TLS.
+        // TLS is unavailable in this process from here on.
         PlaintextOnly.install();
         System.exit(status == ExitCode.OK.number() ? run(shell) : status);
     }
 
-    /** Java 17 makes one provider of cryptography after the other until it has the one for elliptic curves, in an order that differs between records. */
+    /**
+     * Loads all security providers. Java 17 instantiates providers one after another until it finds the one for
+     * elliptic curves, in an order that differs between recordings.
+     */
     private static void loadProviders() {
         ServiceLoader.load(Provider.class).forEach(provider -> {});
     }
@@ -72,7 +76,10 @@ public final class Rehearsal {
         }
     }
 
-    /** In a healthy cluster, too, the first answer is mostly one that no majority confirmed. Alone it is no success. */
+    /**
+     * Runs the status command against a response that no majority has confirmed, which is usually the first response
+     * even in a healthy cluster. The exit code is ignored, because such a response alone is not a success.
+     */
     private static void askFollower(Shell shell) throws IOException {
         ClusterStatus partial = cluster().toBuilder()
                 .setSource(StatusSource.STATUS_SOURCE_PARTIAL)
@@ -93,7 +100,10 @@ public final class Rehearsal {
         return ExitCode.OK.number();
     }
 
-    /** Healthy, with a remark: a primary and a standby. Every part is there, because each is a class. */
+    /**
+     * Returns the status of a healthy cluster with a primary, a standby and one problem. Every nested message is set,
+     * so that its class is loaded.
+     */
     private static ClusterStatus cluster() {
         return ClusterStatus.newBuilder()
                 .setCluster("rehearsal")

@@ -19,10 +19,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** clusterctl as picocli knows it: puts the commands together and runs the one that was typed. */
+/** The root command for picocli, which assembles the subcommands and runs the requested one. */
 @Command(
         name = "clusterctl",
-        description = "Shows and commands a Quorate cluster through its agents.",
+        description = "Monitor and manage a Quorate cluster through its agents.",
         synopsisSubcommandLabel = "COMMAND",
         versionProvider = RootCommand.OwnVersion.class,
         sortOptions = false,
@@ -42,7 +42,7 @@ final class RootCommand implements Callable<Integer> {
 
     private RootCommand() {}
 
-    /** @return one of {@link ExitCode} */
+    /** Parses the arguments, runs the command, and returns the number of an {@link ExitCode}. */
     static int run(Shell shell, String... args) {
         return CommandSet.firstIn(args)
                 .map(name -> commandLine(shell, List.of(name)))
@@ -56,8 +56,9 @@ final class RootCommand implements Callable<Integer> {
     }
 
     /**
-     * What one command understands means the same when the others are there: its name is the first of their names. A mistake, the list of
-     * commands and the script for completion need all of them.
+     * Returns true if a command line with only the requested subcommand can handle the arguments. They would parse the
+     * same way with all subcommands, because that subcommand is the first one named. Usage errors, the command list and
+     * the completion script need all subcommands.
      */
     private static boolean isEnough(CommandLine commandLine, String... args) {
         try {
@@ -116,7 +117,7 @@ final class RootCommand implements Callable<Integer> {
                 spec.commandLine(), "no command given, expected one of " + String.join(", ", CommandSet.NAMES));
     }
 
-    /** Reads the version only when it is asked for. */
+    /** Provides the version lazily, so that it is read only when requested. */
     static final class OwnVersion implements IVersionProvider {
         @Override
         public String[] getVersion() {

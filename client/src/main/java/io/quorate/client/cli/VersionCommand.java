@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Tells the versions of this program and, where endpoints are given, of the agents. */
+/** Prints the version of this program and, if endpoints are given, the versions of the agents. */
 @Command(
         name = "version",
         sortOptions = false,
         description =
-                "Tells the versions of clusterctl, and of the agents and their PostgreSQL if endpoints are given.",
+                "Show the version of clusterctl and, if endpoints are given, of the agents and their PostgreSQL servers.",
         footer = "  clusterctl version")
 public final class VersionCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -41,7 +41,7 @@ public final class VersionCommand implements Callable<Integer> {
         }
     }
 
-    /** Says so on stderr, too. */
+    /** Returns true if the agent did not respond, and in that case also prints the reason to stderr. */
     private boolean isSilent(AgentVersion version) {
         return version.accept(new AgentVersion.Handler<>() {
             @Override

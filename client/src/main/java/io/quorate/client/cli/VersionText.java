@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** {@code clusterctl version}: this program's version, and that of every agent asked. */
+/** Formats the output of {@code clusterctl version}: the version of this program and of every queried agent. */
 public final class VersionText {
     private static final List<String> HEADINGS = List.of("ENDPOINT", "NODE", "AGENT", "POSTGRESQL", "STATE FORMAT");
 
     private VersionText() {}
 
-    /** Lines, each ended by a line feed. */
+    /** Returns the versions as text. Each line ends with a line feed. */
     public static String table(String client, List<AgentVersion> agents) {
         String own = "clusterctl " + client + "\n";
         if (agents.isEmpty()) {
@@ -40,7 +40,7 @@ public final class VersionText {
         return value.filter(text -> !text.isEmpty()).orElse("-");
     }
 
-    /** One JSON object. */
+    /** Returns the versions as a JSON object. */
     public static String json(String client, List<AgentVersion> agents) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("client", client);

@@ -25,13 +25,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Gives the cluster back to its owner. */
+/** Detaches the cluster from Quorate, which leaves the primary's data as an ordinary PostgreSQL data directory. */
 @Command(
         name = "detach",
         sortOptions = false,
         description = {
-            "Ends the cluster: the primary's data become those of an ordinary PostgreSQL.",
-            "All other nodes stay read-only. Clients cannot write until you have started that server."
+            "Detach the cluster from Quorate, leaving the primary's data as an ordinary PostgreSQL data directory.",
+            "All other nodes stay read-only. Clients cannot write until you start that server yourself."
         },
         footer = {"  clusterctl detach --dry-run", "  clusterctl detach", "  clusterctl detach --cancel"})
 public final class ReleaseCommand implements Callable<Integer> {
@@ -44,7 +44,7 @@ public final class ReleaseCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--cancel", description = "Have the cluster go on. Possible until the primary has stopped.")
+    @Option(names = "--cancel", description = "Cancel the detach and keep the cluster running. This is possible until the primary has stopped.")
     private boolean isCancelled;
 
     @Mixin
@@ -57,7 +57,7 @@ public final class ReleaseCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (isCancelled && steps.isDryRun()) {
-            throw new ParameterException(spec.commandLine(), "--cancel and --dry-run do not go together");
+            throw new ParameterException(spec.commandLine(), "--cancel cannot be combined with --dry-run");
         }
         boolean mustAsk = !isCancelled && Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
@@ -89,12 +89,11 @@ public final class ReleaseCommand implements Callable<Integer> {
         if (steps.isDryRun()) {
             invocation.result(
                     () -> ReleaseText.json(planned, directory, true, 0),
-                    () -> ReleaseText.plan(status, planned, directory)
-                            + "This is possible (dry run, nothing was changed).\n");
+                    () -> ReleaseText.plan(status, planned, directory) + "The cluster can be detached (dry run, nothing was changed).\n");
             return ExitCode.OK;
         }
         invocation.progress(ReleaseText.plan(status, planned, directory).stripTrailing());
-        if (mustAsk && !Confirmation.isGiven(invocation, "End cluster " + status.getCluster() + "?")) {
+        if (mustAsk && !Confirmation.isGiven(invocation, "Detach cluster " + status.getCluster() + " from Quorate?")) {
             return ExitCode.REFUSED;
         }
         Timeouts patience = Timeouts.of(invocation.timeout(TIMEOUT));
@@ -107,7 +106,7 @@ public final class ReleaseCommand implements Callable<Integer> {
         return ReleaseRequest.newBuilder().setRequestedBy(Requester.name());
     }
 
-    /** Where the data lie, as far as the agent tells. */
+    /** Returns the path of the node's data directory, or empty if its agent does not report it. */
     private Optional<String> directory(ClusterClient client, ClusterStatus status, String node) {
         return client.check(status, node, invocation.atLeast(QUESTION)) instanceof Outcome.Done<CheckNodeReply> done
                 ? done.value().getDisksList().stream()
@@ -117,7 +116,7 @@ public final class ReleaseCommand implements Callable<Integer> {
                 : Optional.empty();
     }
 
-    /** The agents leave soon after the end: who asks too late gets no answer. */
+    /** Polls until the detach has finished. The agents exit soon afterwards, so a late poll may get no response. */
     private ExitCode await(ClusterClient client, ClusterRelease begun, Optional<String> directory, Timeouts patience) {
         ClusterRelease seen = begun;
         ProgressWait wait = invocation.progressWait(TIMEOUT);
@@ -127,11 +126,11 @@ public final class ReleaseCommand implements Callable<Integer> {
                     client.status(invocation.atLeast(QUESTION)) instanceof Outcome.Done<ClusterStatus> done
                             ? Optional.of(done.value())
                             : Optional.empty();
-            // A node that was absent knows nothing of a release, nor of its end.
+            // Trust only a confirmed status, because a node that was down may not know of the detach or its completion.
             isKnown = now.filter(status -> status.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
                     .isPresent();
             if (isKnown && !now.orElseThrow().hasRelease()) {
-                invocation.progress("clusterctl: somebody has cancelled the release: the cluster goes on");
+                invocation.progress("clusterctl: the detach was cancelled by another request; the cluster keeps running");
                 return ExitCode.REFUSED;
             }
             seen = now.filter(ClusterStatus::hasRelease)

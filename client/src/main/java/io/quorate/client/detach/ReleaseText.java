@@ -8,14 +8,14 @@ import io.quorate.proto.v1.MemberKind;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What {@code clusterctl detach} will do, and has done. */
+/** Formats the plan and the result of {@code clusterctl detach}. */
 public final class ReleaseText {
     private ReleaseText() {}
 
     /**
-     * Lines ended by line feeds.
+     * Returns a description of what detaching will do. Each line ends with a line feed.
      *
-     * @param directory of the holder's data; empty when it is not known
+     * @param directory the data directory of the lease holder; empty if it is unknown
      */
     public static String plan(ClusterStatus status, ClusterRelease planned, Optional<String> directory) {
         String holder = planned.getHolder();
@@ -24,47 +24,34 @@ public final class ReleaseText {
                 .map(member -> member.getMember().getName())
                 .filter(name -> !name.equals(holder))
                 .collect(Collectors.joining(", "));
-        return "This ends cluster " + status.getCluster() + ". Clients cannot write from then on.\n"
-                + "1. PostgreSQL on " + holder
-                + " stops. Until then 'clusterctl detach --cancel' has the cluster go on.\n"
-                + "2. Its data" + in(directory)
-                + " become those of an ordinary PostgreSQL. 'quorate-agent stop' there waits for that. Then start it"
-                + " as you would without Quorate: it is writable.\n"
-                + (others.isEmpty()
-                        ? ""
-                        : "3. PostgreSQL on " + others
-                                + " stops, too, and its data stay read-only. Remove them when you need them no more.\n")
-                + "The only way back is a new cluster, founded on these data.\n";
+        return "This detaches cluster " + status.getCluster() + " from Quorate. Clients cannot write from then on.\n" + "1. PostgreSQL on " + holder + " is stopped. Until then, you can cancel with 'clusterctl detach --cancel'.\n" + "2. Its data" + in(directory) + " becomes an ordinary PostgreSQL data directory. Run 'quorate-agent stop' there to wait for that. Then start the server" + " as you would without Quorate; it is writable.\n" + (others.isEmpty() ? "" : "3. PostgreSQL on " + others + " is stopped too, and that data stays read-only. Remove it when you no longer need it.\n") + "The only way back is to create a new cluster from the detached data.\n";
     }
 
     private static String in(Optional<String> directory) {
         return directory.map(path -> " in " + path).orElse("");
     }
 
-    /** One line ended by a line feed. */
+    /** Returns the result as one line that ends with a line feed. */
     public static String result(ClusterRelease release, Optional<String> directory, long elapsedMs) {
         String after = " after " + Durations.formatSeconds(elapsedMs);
         return release.getIsFinished()
-                ? "released" + after + ": on " + release.getHolder()
-                        + ", run 'quorate-agent stop', which waits until the data" + in(directory)
-                        + " are free. Then start PostgreSQL there as you would without Quorate; the agent's log ends with a command for it\n"
-                : "not released yet" + after + ": PostgreSQL on " + release.getHolder()
-                        + " has not stopped; 'clusterctl status' tells more, 'clusterctl detach --cancel' has the cluster go on\n";
+                ? "detached" + after + ": on " + release.getHolder() + ", run 'quorate-agent stop', which waits until the data" + in(directory) + " is ready. Then start PostgreSQL there as you would without Quorate; the agent log ends with a command for that\n"
+                : "not detached yet" + after + ": PostgreSQL on " + release.getHolder() + " has not stopped; run 'clusterctl status' for details, or 'clusterctl detach --cancel' to keep the cluster running\n";
     }
 
-    /** One line ended by a line feed. */
+    /** Returns the message for an unknown outcome as one line that ends with a line feed. */
     public static String notKnown(ClusterRelease release, long elapsedMs) {
         return "not known after " + Durations.formatSeconds(elapsedMs)
                 + " whether it is released: no majority of the agents answers, and they leave soon after the end. The log of the agent on "
                 + release.getHolder() + " tells\n";
     }
 
-    /** One line ended by a line feed. */
+    /** Returns the result of a cancellation as one line that ends with a line feed. */
     public static String cancelled() {
-        return "the cluster goes on\n";
+        return "the detach was cancelled; the cluster keeps running\n";
     }
 
-    /** One JSON object. */
+    /** Returns the result as a JSON object. */
     public static String json(ClusterRelease release, Optional<String> directory, boolean isDryRun, long elapsedMs) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("command", "release");
@@ -76,7 +63,7 @@ public final class ReleaseText {
         }));
     }
 
-    /** One JSON object. */
+    /** Returns the result of a cancellation as a JSON object. */
     public static String jsonOfCancel() {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("command", "release");

@@ -10,39 +10,45 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the file that says who asks: the one that was named, else the person's own, else on a node that of its agent. */
+/**
+ * Locates the client certificate file. It uses the file that was specified explicitly, or else the user's own file, or
+ * else, on a node, the file that the agent provides.
+ */
 public final class AccessChoice {
-    /** In the place of a file: ask without, whatever lies around. */
+    /** The value that selects plaintext connections, even if a client certificate file exists. */
     private static final String NONE = "none";
 
     private static final String OF_AGENT = "tls/operator.pem";
 
-    /** Where a node has its agent's file; everybody can see that it is there. */
+    /** The directory of the agent configuration file on a node. Every user can check whether it exists. */
     static final Path OF_NODE = Path.of("/etc/quorate");
 
     private AccessChoice() {}
 
     /**
-     * @param typed after {@code --access}; null when nothing was
-     * @return empty for plaintext
-     * @throws Mistake if the file that was named cannot be used
+     * Locates and reads the client certificate file.
+     *
+     * @param typed the value of {@code --access}; null if the option was not given
+     * @return the credentials, or empty for plaintext
+     * @throws Mistake if the file cannot be used
      */
     static Optional<Access> read(@Nullable String typed, Map<String, String> environment) {
         Optional<Path> file = find(typed, environment);
         try {
             return file.isPresent() ? Optional.of(Access.read(file.get())) : Optional.empty();
         } catch (NoSuchFileException e) {
-            throw new Mistake(origin(typed, environment) + e.getMessage() + " is not there");
+            throw new Mistake(origin(typed, environment) + "file " + e.getMessage() + " does not exist");
         } catch (AccessDeniedException e) {
-            throw new Mistake(origin(typed, environment) + e.getMessage()
-                    + " belongs to another user: run this as that user, or take a file of your own"
-                    + " (quorate-agent access NAME, on a node)");
+            throw new Mistake(origin(typed, environment) + "could not read file " + e.getMessage() + ": permission denied. Run this command as the owner of the file, or create your own file" + " by running 'quorate-agent access NAME' on a node");
         } catch (IOException e) {
             throw new Mistake(origin(typed, environment) + e.getMessage());
         }
     }
 
-    /** Nothing for a file that was found where such files usually are. */
+    /**
+     * Returns the option or variable that specified the file, as a message prefix. The prefix is empty for a file in a
+     * default location.
+     */
     private static String origin(@Nullable String typed, Map<String, String> environment) {
         if (typed != null) {
             return "--access: ";
@@ -66,21 +72,26 @@ public final class AccessChoice {
         if (Files.isReadable(own)) {
             return Optional.of(own);
         }
-        // One that belongs to the agent's user alone is none of this person's.
+        // Skip the certificate file of the local agent if the current user may not read it.
         Path ofAgent =
                 AgentFile.stateDirectory(OF_NODE.resolve("quorate-agent.yaml")).resolve(OF_AGENT);
         return Files.isReadable(ofAgent) ? Optional.of(ofAgent) : Optional.empty();
     }
 
-    /** Why there is no file on a machine where nobody should have to name one; nothing where {@code directory} is not there. */
+    /**
+     * Returns a hint that explains why no client certificate file was found on a node, where one is normally provided.
+     * Returns an empty string if {@code directory} does not exist.
+     */
     static String adviceOnNode(Path directory) {
         return Files.isDirectory(directory)
-                ? ". On a node its agent names them, to root and the agent's user, from the founding of the cluster on:"
-                        + " 'systemctl status quorate-agent' tells what it waits for. With 'transport: plaintext' nobody does"
+                ? ". On a node, the agent provides the endpoints to root and the agent's user once the cluster has been created;" + " run 'systemctl status quorate-agent' to see what it is waiting for. With 'transport: plaintext', you must always specify them"
                 : "";
     }
 
-    /** Whether this run may need TLS; decided before anything is parsed, because the JVM's TLS is made ready once. */
+    /**
+     * Returns true if this run may need TLS. This is decided before the arguments are parsed, because the JVM
+     * initializes TLS only once.
+     */
     public static boolean mayBeNeeded(Map<String, String> environment, String... arguments) {
         for (String argument : arguments) {
             if (argument.startsWith("--access")) {

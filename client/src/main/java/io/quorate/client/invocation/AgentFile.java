@@ -5,14 +5,19 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
-/** The file of the agent on this machine, as far as clusterctl needs it. Only the line that counts is read: that takes no time. */
+/**
+ * Reads the state directory from the agent configuration file on this machine. For speed, only that one line is parsed.
+ */
 final class AgentFile {
     private static final Path USUAL_STATE = Path.of("/var/lib/quorate/state");
     private static final String STATE = "state_directory:";
 
     private AgentFile() {}
 
-    /** Where the agent keeps its state; the usual place where the file is not there, belongs to another user, or names none. */
+    /**
+     * Returns the agent's state directory. Returns the default if the file is missing or unreadable, or does not set
+     * it.
+     */
     static Path stateDirectory(Path file) {
         String text;
         try {
@@ -29,7 +34,7 @@ final class AgentFile {
         return path(value.strip());
     }
 
-    /** In quotes, plain, or plain before a comment. */
+    /** Parses a YAML value that is quoted, unquoted, or unquoted and followed by a comment. */
     private static Path path(String value) {
         boolean isQuoted = value.startsWith("\"") || value.startsWith("'");
         int end = isQuoted ? value.indexOf(value.charAt(0), 1) : value.indexOf(" #");

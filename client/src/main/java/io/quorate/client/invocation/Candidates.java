@@ -3,7 +3,7 @@ package io.quorate.client.invocation;
 import java.util.Iterator;
 import java.util.List;
 
-/** Values that a shell offers for an option; picocli makes an object of a subclass. */
+/** The values that shell completion offers for an option. picocli instantiates a subclass. */
 public abstract class Candidates implements Iterable<String> {
     private final List<String> values;
 

@@ -7,28 +7,28 @@ import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** The question before something that clients of the cluster feel. */
+/** Asks the user to confirm an operation that affects the cluster's clients. */
 public final class Confirmation {
     private static final Set<String> WORDS = Set.of("y", "yes");
 
     private Confirmation() {}
 
     /**
-     * Whether the person at the terminal has to be asked: not where an option has answered that.
+     * Returns true if the user must be prompted, which is not the case with {@code --yes} or {@code --dry-run}.
      *
-     * @throws ParameterException if nobody can be asked
+     * @throws ParameterException if a prompt is needed but there is no terminal
      */
     public static boolean isNeeded(Invocation invocation, CommandLine command, StepOptions options) {
         if (options.isConfirmed() || options.isDryRun()) {
             return false;
         }
         if (!invocation.shell().canAsk()) {
-            throw new ParameterException(command, "nobody can be asked here, because this is no terminal: add --yes");
+            throw new ParameterException(command, "cannot ask for confirmation without a terminal: add --yes");
         }
         return true;
     }
 
-    /** Asks, and says so when nothing is done. */
+    /** Prompts the user, and returns true for a positive answer. Otherwise prints that nothing was done. */
     public static boolean isGiven(Invocation invocation, String question) {
         invocation.shell().err().print(question + " [y/N] ");
         invocation.shell().err().flush();
@@ -39,7 +39,7 @@ public final class Confirmation {
                 return true;
             }
         } catch (IOException failure) {
-            throw new UncheckedIOException("reading the answer from the terminal", failure);
+            throw new UncheckedIOException("could not read the answer from the terminal", failure);
         }
         invocation.progress("Nothing was done.");
         return false;

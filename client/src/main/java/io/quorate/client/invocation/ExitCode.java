@@ -3,22 +3,25 @@ package io.quorate.client.invocation;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** What clusterctl's exit status tells a script. */
+/** The exit codes of clusterctl. */
 public enum ExitCode {
-    /** Done; for status: healthy. */
-    OK(0, "done; for status: healthy"),
-    /** The cluster, or the person who was asked, said no, or a switchover failed. */
-    REFUSED(1, "refused, or failed with a known end"),
-    /** Something was typed wrong, also the name of a node that does not exist; nothing happened. */
-    USAGE(2, "usage: an argument is wrong, or names no node of the cluster"),
-    /** Nothing happened, or status and history are only what the reachable agents know. */
-    NO_QUORUM(3, "no quorum or coordinator"),
-    /** The request left and no answer came: it may have happened, or may happen yet. */
-    OUTCOME_UNKNOWN(4, "time-out or broken connection, the outcome is not known"),
-    /** Only of what looks at the cluster: a majority answered, and something is not as it should be. */
-    DEGRADED(5, "status: no primary, or a node not reachable or not streaming; check: not all is OK"),
-    /** Only wait: what was waited for has not come. */
-    NOT_REACHED(6, "wait: not in time");
+    /** The command succeeded. For {@code status}, the cluster is healthy. */
+    OK(0, "success; for status: the cluster is healthy"),
+    /** The cluster refused the request, the user declined the prompt, or a switchover failed. */
+    REFUSED(1, "the request was refused, or failed with a known outcome"),
+    /** An argument is invalid, or names a node that does not exist. Nothing was changed. */
+    USAGE(2, "usage error: an argument is invalid, or names an unknown node"),
+    /**
+     * No quorum or coordinator was available. Nothing was changed, and any status or history shows only what the
+     * reachable agents know.
+     */
+    NO_QUORUM(3, "no quorum or no coordinator"),
+    /** The request was sent but no response arrived, so it may have taken effect or may still take effect. */
+    OUTCOME_UNKNOWN(4, "timeout or lost connection; the outcome is unknown"),
+    /** A majority responded, but the cluster is degraded. Only commands that inspect the cluster use this code. */
+    DEGRADED(5, "status: no primary, or a node is unreachable or not streaming; check: a check is not OK"),
+    /** The {@code wait} command timed out before its condition was met. */
+    NOT_REACHED(6, "wait: the condition was not met in time");
 
     private final int number;
     private final String meaning;
@@ -28,12 +31,12 @@ public enum ExitCode {
         this.meaning = meaning;
     }
 
-    /** The process's exit status. */
+    /** Returns the numeric exit status of the process. */
     public int number() {
         return number;
     }
 
-    /** Number and meaning of all, for the help. */
+    /** Returns the number and description of every exit code, for the help text. */
     public static Map<String, String> all() {
         Map<String, String> all = new LinkedHashMap<>();
         for (ExitCode code : values()) {

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** Options that stand before or after the command's name. */
+/** The options that all commands accept, before or after the command name. */
 public final class GlobalOptions {
     static final String ENDPOINTS_VARIABLE = "CLUSTERCTL_ENDPOINTS";
     static final String ACCESS_VARIABLE = "CLUSTERCTL_ACCESS";
@@ -17,15 +17,14 @@ public final class GlobalOptions {
             scope = ScopeType.INHERIT,
             converter = OutputFormat.Converter.class,
             completionCandidates = OutputFormat.Names.class,
-            description = "Form of the result on stdout: table (standard), json or yaml.")
+            description = "Output format: table, json or yaml. Default: table.")
     OutputFormat output = OutputFormat.TABLE;
 
     @Option(
             names = "--endpoints",
             paramLabel = "HOST:PORT,...",
             scope = ScopeType.INHERIT,
-            description = "Agents to ask; best those of all nodes. IPv6 addresses in brackets. "
-                    + "Standard: the environment variable " + ENDPOINTS_VARIABLE + ", else those that --access names.")
+            description = "Agents to contact, preferably those of all nodes. Put IPv6 addresses in brackets. " + "Default: the environment variable " + ENDPOINTS_VARIABLE + ", or else the endpoints in the --access file.")
     @Nullable
     String endpoints;
 
@@ -34,10 +33,7 @@ public final class GlobalOptions {
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
             description =
-                    "Who asks, for agents that speak TLS: a file made by 'quorate-agent access NAME', or none for "
-                            + "plaintext. Standard: the environment variable " + ACCESS_VARIABLE
-                            + ", ~/.config/quorate/access.pem, "
-                            + "or on a node the file of its agent.")
+                    "Client certificate file created by 'quorate-agent access NAME', or none for " + "plaintext. Default: the environment variable " + ACCESS_VARIABLE + ", ~/.config/quorate/access.pem, " + "or on a node the file that its agent provides.")
     @Nullable
     String access;
 
@@ -47,10 +43,7 @@ public final class GlobalOptions {
             scope = ScopeType.INHERIT,
             converter = DurationConverter.class,
             description =
-                    "Give up after this time, the search for the agents included: seconds, or with a unit as in 500ms or 2m. "
-                            + "Standard: 3 s for questions, 10 s for pause and resume, 20 s for reload, "
-                            + "120 s without progress for switchover, failover and each node of a restart, a day for reinit, "
-                            + "60 s for wait and for the primary after recover-quorum.")
+                    "Give up after this time, including the time to find the agents. Specify seconds, or a unit as in 500ms or 2m. " + "Default: 3s for queries, 10s for pause and resume, 20s for reload, " + "120s without progress for switchover, failover and each node of a restart, one day for reinit, " + "60s for wait and for the primary after recover-quorum.")
     @Nullable
     Duration timeout;
 
@@ -68,9 +61,9 @@ public final class GlobalOptions {
     boolean isVersionWanted;
 
     /**
-     * Takes a value without picocli.
+     * Sets an option without picocli.
      *
-     * @return false for an option that is not taken so, or a value that is not plainly right
+     * @return false if the option is not supported here, or the value is not clearly valid
      */
     public boolean take(String name, String value) {
         switch (name) {

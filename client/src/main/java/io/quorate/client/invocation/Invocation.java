@@ -19,9 +19,9 @@ import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/** One run of clusterctl, as its commands see it: options, connection, output. */
+/** The context of one run of clusterctl, which gives commands access to the options, the connection and the output. */
 public final class Invocation {
-    // Held here, because the logging framework forgets the level of a logger that nobody holds.
+    // This reference is kept because java.util.logging forgets the level of a logger that is garbage collected.
     private final Logger transportLogger = Logger.getLogger("io.grpc");
     private final Shell shell;
     private final GlobalOptions options;
@@ -39,9 +39,9 @@ public final class Invocation {
     }
 
     /**
-     * A client of the endpoints that were given; nothing is connected yet.
+     * Returns a client for the configured endpoints. No connection is opened yet.
      *
-     * @throws Mistake if none was given, or one is not an endpoint
+     * @throws Mistake if no endpoint is configured, or one is invalid
      */
     public ClusterClient connect() {
         List<Endpoint> given = requiredEndpoints();
@@ -51,14 +51,14 @@ public final class Invocation {
                 new Patience(
                         patience,
                         reason -> progress(
-                                "clusterctl: " + reason + "; trying again for up to " + patience.toSeconds() + " s")),
+                                "clusterctl: " + reason + "; retrying for up to " + patience.toSeconds() + " s")),
                 access());
     }
 
     /**
-     * Of the same endpoints, for a command that goes on hearing where the primary is.
+     * Returns a watch on the configured endpoints, for a command that continuously follows the primary.
      *
-     * @throws Mistake as {@link #connect} does
+     * @throws Mistake if no endpoint is configured, or one is invalid
      */
     public PrimaryWatch watchPrimary() {
         return new PrimaryWatch(requiredEndpoints(), access(), this::progress);
@@ -67,12 +67,10 @@ public final class Invocation {
     private List<Endpoint> requiredEndpoints() {
         return endpoints()
                 .orElseThrow(
-                        () -> new Mistake("no endpoints: give --endpoints or set " + GlobalOptions.ENDPOINTS_VARIABLE
-                                + ", expected " + Endpoint.ALLOWED + ", several separated by commas"
-                                + AccessChoice.adviceOnNode(AccessChoice.OF_NODE)));
+                        () -> new Mistake("no endpoints specified: use --endpoints or set " + GlobalOptions.ENDPOINTS_VARIABLE + " to a comma-separated list of " + Endpoint.ALLOWED + AccessChoice.adviceOnNode(AccessChoice.OF_NODE)));
     }
 
-    /** Read once: a command may connect several times. */
+    /** Returns the client credentials. They are read only once, because a command may connect several times. */
     private Optional<Access> access() {
         if (!isAccessKnown) {
             access = AccessChoice.read(options.access, shell.environment());
@@ -82,12 +80,14 @@ public final class Invocation {
     }
 
     /**
-     * The endpoints that were given, or that the access file names; empty when there are none.
+     * Returns the endpoints from the option, the environment or the client certificate file, or empty if there are
+     * none.
      *
-     * @throws Mistake if one is not an endpoint
+     * @throws Mistake if an endpoint is invalid
      */
     public Optional<List<Endpoint>> endpoints() {
-        // What its transport logs would end among our own messages; what matters comes back as an outcome.
+        // Silence gRPC's logging, which would mix with the command's messages. Relevant errors are returned as
+        // outcomes.
         transportLogger.setLevel(Level.OFF);
         String variable = shell.environment().getOrDefault(GlobalOptions.ENDPOINTS_VARIABLE, "");
         String origin = options.endpoints == null ? GlobalOptions.ENDPOINTS_VARIABLE : "--endpoints";
@@ -102,50 +102,71 @@ public final class Invocation {
         }
     }
 
-    /** For the next step: what is left of the time that was typed for the whole command, else the standard. */
+    /**
+     * Returns the timeout for the next step: the remainder of {@code --timeout} if that was given, and otherwise the
+     * default.
+     */
     public Duration timeout(Duration standard) {
         Duration left = timeoutOfEach(standard).minus(options.timeout == null ? Duration.ZERO : clock.elapsed());
         return left.isNegative() ? Duration.ZERO : left;
     }
 
-    /** For what a command does again and again: each time it has all of the time that was typed. */
+    /**
+     * Returns the timeout for a step that the command repeats. Each repetition gets the whole {@code --timeout}, or
+     * else the default.
+     */
     public Duration timeoutOfEach(Duration standard) {
         return options.timeout == null ? standard : options.timeout;
     }
 
-    /** Waits for the rest of {@code --timeout} if it was given, and otherwise until there has been no progress for this long. */
+    /**
+     * Returns a wait that lasts for the rest of {@code --timeout} if that was given, and otherwise until there has been
+     * no progress for the given time.
+     */
     public ProgressWait progressWait(Duration stall) {
         return new ProgressWait(timeout(stall), options.timeout != null, this::progress);
     }
 
-    /** Does the same for a step that the command repeats: each has all of {@code --timeout}. */
+    /**
+     * Returns a wait like {@link #progressWait} for a step that the command repeats. Each repetition gets the whole
+     * {@code --timeout}.
+     */
     public ProgressWait progressWaitOfEach(Duration stall) {
         return new ProgressWait(timeoutOfEach(stall), options.timeout != null, this::progress);
     }
 
-    /** Does the same for a check before the operation, which a short {@code --timeout} does not limit: see {@link #atLeast}. */
+    /**
+     * Returns a wait like {@link #progressWait} for a check before the operation, which a short {@code --timeout} does
+     * not limit; see {@link #atLeast}.
+     */
     public ProgressWait progressWaitAtLeast(Duration stall) {
         return new ProgressWait(atLeast(stall), options.timeout != null, this::progress);
     }
 
-    /** For a question on the way to a result that is waited for: a short time that was typed is one for the waiting. */
+    /**
+     * Returns the timeout for a preliminary request, which is never less than the default. A short {@code --timeout} is
+     * meant to limit only the wait for the result.
+     */
     public Duration atLeast(Duration standard) {
         Duration left = timeout(standard);
         return left.compareTo(standard) > 0 ? left : standard;
     }
 
-    /** The status, for a command that has more to do: while one agent answers, silent ones get half of the time that was typed. */
+    /**
+     * Queries the status as the first step of a command. Once an agent has responded, unresponsive agents may use only
+     * half of {@code --timeout}.
+     */
     public Outcome<ClusterStatus> statusFirst(ClusterClient client, Duration standard) {
         Duration whole = timeout(standard);
         return client.status(options.timeout == null ? whole : whole.dividedBy(2), whole);
     }
 
-    /** The time that was typed is not that of a person who thinks. */
+    /** Restarts the clock for {@code --timeout}, so that the time spent at a confirmation prompt does not count. */
     void beginAnew() {
         clock = Timeouts.of(Duration.ZERO);
     }
 
-    /** Whether the result is a document with fields, and no picture for people. */
+    /** Returns true if the output format is JSON or YAML instead of a table. */
     public boolean isForPrograms() {
         return options.output != OutputFormat.TABLE;
     }
@@ -154,12 +175,12 @@ public final class Invocation {
         return shell.wantsColour() ? Style.COLOUR : Style.PLAIN;
     }
 
-    /** Where a person reads it. */
+    /** Returns the line width of the terminal, which is unlimited if stdout is not a terminal. */
     public LineWidth width() {
         return shell.columns().map(LineWidth::new).orElse(LineWidth.UNLIMITED);
     }
 
-    /** Writes the result in the form that was asked for; only that one is made. */
+    /** Writes the result in the requested output format. Only the supplier for that format is called. */
     public void result(Supplier<String> json, Supplier<String> table) {
         result(
                 switch (options.output) {
@@ -169,27 +190,30 @@ public final class Invocation {
                 });
     }
 
-    /** Writes a result that has one form only, and ends with a line feed. */
+    /** Writes a result that is the same in all output formats. The text must end with a line feed. */
     public void result(String text) {
         shell.out().print(text);
         shell.out().flush();
     }
 
-    /** Says so when no majority stands behind an answer. */
+    /** Returns OK if a majority has confirmed the response. Otherwise prints a warning and returns NO_QUORUM. */
     public ExitCode confirmed(StatusSource source, String otherwise) {
         if (source == StatusSource.STATUS_SOURCE_QUORUM) {
             return ExitCode.OK;
         }
-        progress("clusterctl: no majority confirmed this: " + otherwise);
+        progress("clusterctl: this result was not confirmed by a majority: " + otherwise);
         return ExitCode.NO_QUORUM;
     }
 
-    /** Writes one line for the person who waits. */
+    /** Writes one line of progress or error output to stderr. */
     public void progress(String line) {
         shell.err().println(line);
     }
 
-    /** Tells every end but "done" in one line, with its exit code. */
+    /**
+     * Passes a successful response to {@code done}. For any other outcome, prints one line and returns the matching
+     * exit code.
+     */
     public <T> ExitCode report(Outcome<T> outcome, Function<T, ExitCode> done) {
         return outcome.accept(new Outcome.Handler<>() {
             @Override
@@ -215,8 +239,7 @@ public final class Invocation {
             @Override
             public ExitCode unknown(String reason) {
                 return failed(
-                        "the outcome is not known: " + reason
-                                + "; it may have happened or may yet: look at 'clusterctl status' and 'clusterctl history'",
+                        "the outcome is unknown: " + reason + "; the request may have taken effect or may still do so: check 'clusterctl status' and 'clusterctl history'",
                         ExitCode.OUTCOME_UNKNOWN);
             }
         });

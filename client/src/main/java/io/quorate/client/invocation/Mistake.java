@@ -1,6 +1,8 @@
 package io.quorate.client.invocation;
 
-/** Something that was typed, or a variable, is wrong in a way that picocli does not see. Its message goes to the person who typed. */
+/**
+ * Reports an invalid argument or environment variable that picocli does not detect. The message is shown to the user.
+ */
 public final class Mistake extends RuntimeException {
     private static final long serialVersionUID = 1;
 

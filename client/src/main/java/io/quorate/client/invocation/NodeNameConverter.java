@@ -4,15 +4,14 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The name of a node, refused here already when no node can be called so. */
+/** Validates the syntax of a node name, so that an impossible name is rejected before any agent is contacted. */
 public final class NodeNameConverter implements ITypeConverter<String> {
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,29}");
 
     @Override
     public String convert(String text) {
         if (!NAME.matcher(text).matches()) {
-            throw new TypeConversionException("'" + text
-                    + "', expected the name of a node: a lower-case letter, then up to 29 letters, digits or hyphens");
+            throw new TypeConversionException("'" + text + "', expected a node name: a lower-case letter followed by up to 29 lower-case letters, digits or hyphens");
         }
         return text;
     }

@@ -5,13 +5,13 @@ import java.util.Optional;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The form of the result on stdout. */
+/** The format of the result on stdout. */
 enum OutputFormat {
     TABLE,
     JSON,
     YAML;
 
-    /** @return empty when it is none of the three words */
+    /** Parses a format name. Returns empty if the name is unknown. */
     static Optional<OutputFormat> parse(String text) {
         return switch (text) {
             case "table" -> Optional.of(TABLE);
@@ -21,14 +21,14 @@ enum OutputFormat {
         };
     }
 
-    /** What a shell may complete. */
+    /** The completion candidates for {@code --output}. */
     static final class Names extends Candidates {
         Names() {
             super(List.of("table", "json", "yaml"));
         }
     }
 
-    /** Reads what was typed. */
+    /** Parses the value of {@code --output}. */
     static final class Converter implements ITypeConverter<OutputFormat> {
         @Override
         public OutputFormat convert(String text) {

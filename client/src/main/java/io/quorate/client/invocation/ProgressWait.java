@@ -69,7 +69,7 @@ public final class ProgressWait {
         }
     }
 
-    /** Returns the time for one of many requests: see {@link Timeouts#forOne}. */
+    /** Returns the timeout for one request in a polling loop; see {@link Timeouts#forOne}. */
     public Duration forOne(Duration standard) {
         return sinceProgress.forOne(standard);
     }
@@ -79,7 +79,7 @@ public final class ProgressWait {
         return sinceProgress.rest();
     }
 
-    /** Makes a call, which is given its timeout. Its messages must go through {@link #counting}. */
+    /** Runs a call and passes it its timeout. The call's messages must go through {@link #counting}. */
     public <T> Outcome<T> call(Function<Duration, Outcome<T>> call) {
         return call(call, () -> {});
     }

@@ -6,7 +6,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Who asks, for the cluster's records: {@code user@host}. */
+/** Identifies the requesting user as {@code user@host}, for the cluster's records. */
 public final class Requester {
     private static final Path KERNEL_NAME = Path.of("/proc/sys/kernel/hostname");
 
@@ -16,7 +16,7 @@ public final class Requester {
         return System.getProperty("user.name", "unknown") + "@" + host();
     }
 
-    /** The kernel knows the name at once; a resolver may take seconds. */
+    /** Returns the host name. The kernel is asked first, because a resolver can take seconds. */
     private static String host() {
         try {
             return Files.readString(KERNEL_NAME).strip();

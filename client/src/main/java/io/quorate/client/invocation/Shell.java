@@ -9,7 +9,7 @@ import java.io.PrintWriter;
 import java.util.Map;
 import java.util.Optional;
 
-/** What surrounds one run of clusterctl. */
+/** The standard streams, terminal state and environment variables of one run of clusterctl. */
 public record Shell(
         BufferedReader in, PrintWriter out, PrintWriter err, Terminal terminal, Map<String, String> environment) {
     private static final int USUAL_COLUMNS = 80;
@@ -23,19 +23,25 @@ public record Shell(
                 System.getenv());
     }
 
-    /** JSON is UTF-8 whatever the locale. The stream keeps its errors to itself: only a writer that is given it directly asks for them. */
+    /**
+     * Wraps the stream in a UTF-8 writer, because JSON is UTF-8 in every locale. A PrintStream swallows errors, and a
+     * PrintWriter checks for them only if it wraps the stream directly.
+     */
     private static PrintWriter writer(PrintStream stream) {
         return new PrintWriter(stream, true, UTF_8);
     }
 
-    /** Colours only on a terminal that can show them, and not where NO_COLOR is set (no-color.org). */
+    /** Returns true if stdout is a terminal that supports colours and NO_COLOR is not set (see no-color.org). */
     public boolean wantsColour() {
         return terminal.stdout()
                 && environment.getOrDefault("NO_COLOR", "").isEmpty()
                 && !environment.getOrDefault("TERM", "dumb").equals("dumb");
     }
 
-    /** Of the terminal that stdout leads to; shells keep theirs in a variable, and most do not hand it on. */
+    /**
+     * Returns the width of the terminal, or empty if stdout is not a terminal. The width defaults to 80, because most
+     * shells do not export COLUMNS.
+     */
     Optional<Integer> columns() {
         String told = environment.getOrDefault("COLUMNS", "");
         return terminal.stdout()
@@ -43,7 +49,7 @@ public record Shell(
                 : Optional.empty();
     }
 
-    /** Can a question be asked and answered? */
+    /** Returns true if the user can be prompted, which requires stdin and stderr to be terminals. */
     boolean canAsk() {
         return terminal.stdin() && terminal.stderr();
     }

@@ -2,14 +2,14 @@ package io.quorate.client.invocation;
 
 import picocli.CommandLine.Option;
 
-/** Options of the commands that change the primary. */
+/** The {@code --dry-run} and {@code --yes} options of the commands that change the primary. */
 public final class StepOptions {
-    @Option(names = "--dry-run", description = "Only check whether it is possible.")
+    @Option(names = "--dry-run", description = "Only check whether the operation is possible.")
     private boolean isDryRun;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask.")
+            description = "Do not prompt for confirmation.")
     private boolean isConfirmed;
 
     public boolean isDryRun() {

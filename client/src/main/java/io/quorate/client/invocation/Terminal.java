@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Which of the standard streams a person sits at. */
+/** Records which of the standard streams are connected to a terminal. */
 public record Terminal(boolean stdin, boolean stdout, boolean stderr) {
-    /** Where the streams lead is asked of the kernel: {@code System.console()} answers otherwise from JDK 22 on. */
+    /**
+     * Determines the terminal state of this process from {@code /proc}. {@code System.console()} is not used because
+     * its behaviour changed in JDK 22.
+     */
     static Terminal ofProcess() {
         return new Terminal(isTerminal(0), isTerminal(1), isTerminal(2));
     }
@@ -17,7 +20,8 @@ public record Terminal(boolean stdin, boolean stdout, boolean stderr) {
                     .toString();
             return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty") || target.equals("/dev/console");
         } catch (IOException noSuchLink) {
-            // A closed stream, or a system without /proc: whether a person sits there is not known, so nobody is asked.
+            // The stream is closed or there is no /proc. Assume that there is no terminal, so that the user is not
+            // prompted.
             return false;
         }
     }

@@ -6,14 +6,14 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.function.LongFunction;
 
-/** How times are told: to people in their own zone, to programs in UTC. */
+/** Formats timestamps: in the local time zone for tables, and in UTC for machine-readable output. */
 public final class TimeOfDay {
     private static final DateTimeFormatter FOR_PEOPLE =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
 
     private TimeOfDay() {}
 
-    /** Takes milliseconds since 1970. */
+    /** Returns a function that formats milliseconds since the Unix epoch. */
     public static LongFunction<String> clock(boolean isForPrograms) {
         return isForPrograms
                 ? millis -> Instant.ofEpochMilli(millis).toString()

@@ -3,7 +3,7 @@ package io.quorate.client.invocation;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** The time for something that is asked for again and again. */
+/** Tracks the time limit of a polling loop. */
 public final class Timeouts {
     private static final long INTERVAL_MS = 250;
 
@@ -14,7 +14,7 @@ public final class Timeouts {
         this.limit = limit;
     }
 
-    /** From now on. */
+    /** Starts a time limit that runs from now. */
     public static Timeouts of(Duration limit) {
         return new Timeouts(limit);
     }
@@ -23,15 +23,15 @@ public final class Timeouts {
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Never negative. */
+    /** Returns the remaining time, which is never negative. */
     public Duration left() {
         Duration left = limit.minus(elapsed());
         return left.isNegative() ? Duration.ZERO : left;
     }
 
     /**
-     * For one of many questions: a busy machine may need longer than the standard, so each may take as long as all before it together.
-     * Never more than is left.
+     * Returns the timeout for one request of the loop. A busy machine may need longer than the default, so each request
+     * may take as long as all previous ones together, but never longer than the remaining time.
      */
     public Duration forOne(Duration standard) {
         Duration elapsed = elapsed();
@@ -39,7 +39,7 @@ public final class Timeouts {
         return one.compareTo(left()) < 0 ? one : left();
     }
 
-    /** Waits until it is worth asking again; false when the end comes first, or the thread is interrupted. */
+    /** Sleeps for the polling interval. Returns false if too little time remains, or the thread is interrupted. */
     public boolean rest() {
         if (left().toMillis() < INTERVAL_MS) {
             return false;

@@ -20,13 +20,13 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Lets a new node join. */
+/** Adds a member, so that a new node can join the cluster. */
 @Command(
         name = "add",
         sortOptions = false,
         description = {
-            "Lets a new node join. With --host it prints the line that makes a node of its machine; then start its agent there.",
-            "Without --host its machine has its configuration and the secrets already, and runs 'quorate-agent join --endpoints'."
+            "Add a node to the cluster. With --host, print the join command to run on the new machine before you start its agent.",
+            "Without --host, the machine must already have its configuration and the secrets, and joins with 'quorate-agent join --endpoints'."
         },
         footer = {"  clusterctl member add n4 --host db4", "  clusterctl member add w1 --host db5 --witness"})
 final class MemberAddCommand implements Callable<Integer> {
@@ -37,20 +37,20 @@ final class MemberAddCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Its name.")
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Name of the new node.")
     private String node = "";
 
     @Option(
             names = "--host",
             paramLabel = "HOST",
             description =
-                    "Where the others reach it, at the ports that they have; the addresses below are needed for other ones only.")
+                    "Host name of the node. It uses the same ports as the other members, unless you specify the addresses below.")
     private String host = "";
 
-    @Option(names = "--raft", paramLabel = "HOST:PORT", description = "Where its Raft server listens.")
+    @Option(names = "--raft", paramLabel = "HOST:PORT", description = "Address of the node's Raft server.")
     private String raft = "";
 
-    @Option(names = "--api", paramLabel = "HOST:PORT", description = "Where its agent answers.")
+    @Option(names = "--api", paramLabel = "HOST:PORT", description = "Address of the node's agent API.")
     private String api = "";
 
     @ArgGroup
@@ -59,25 +59,25 @@ final class MemberAddCommand implements Callable<Integer> {
     @Option(
             names = "--priority",
             paramLabel = "0-100",
-            description = "Among standbys that hold equally much the higher is chosen; 0 is never. Standard: 50.")
+            description = "Failover priority. Among standbys with the same WAL, the highest is promoted; 0 means never. Default: 50.")
     private int priority = 50;
 
     @Option(
             names = "--in-place-of",
             paramLabel = "NODE",
             converter = NodeNameConverter.class,
-            description = "A lost node that leaves the cluster at the same time.")
+            description = "Remove this lost node from the cluster at the same time.")
     private String leaving = "";
 
-    @Option(names = "--dry-run", description = "Only check whether it is possible.")
+    @Option(names = "--dry-run", description = "Only check whether the operation is possible.")
     private boolean isDryRun;
 
-    /** With or without a database. */
+    /** The options that select a data node or a witness. */
     static final class Kind {
-        @Option(names = "--postgres", paramLabel = "HOST:PORT", description = "Where its PostgreSQL listens.")
+        @Option(names = "--postgres", paramLabel = "HOST:PORT", description = "Address of the node's PostgreSQL server.")
         private String postgres = "";
 
-        @Option(names = "--witness", description = "It only votes, and has no PostgreSQL.")
+        @Option(names = "--witness", description = "Add a witness, which only votes and has no PostgreSQL server.")
         private boolean isWitness;
     }
 
@@ -109,7 +109,7 @@ final class MemberAddCommand implements Callable<Integer> {
         if (!missing.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "Missing required arguments: " + String.join(", ", missing) + "; or '--host=HOST' in their place");
+                    "Missing required arguments: " + String.join(", ", missing) + "; or specify '--host=HOST' instead");
         }
     }
 
@@ -138,16 +138,15 @@ final class MemberAddCommand implements Callable<Integer> {
             invocation.result(() -> MemberText.json(member, true), () -> MemberText.added(member, true));
             return ExitCode.OK;
         }
-        invocation.progress(node + " is a member now, and may join");
+        invocation.progress(node + " is now a member and can join");
         ExitCode invited =
                 MemberInviteCommand.invite(invocation, client, node, line -> MemberText.invitedJson(member, line));
         if (invited != ExitCode.OK) {
-            // Any other code would say that nothing was added. What is printed here is run by shells: no sentence may
-            // stand in the line's place.
+            // Exit with OK, because any other code would mean that nothing was added. Shells execute this output, so
+            // print nothing in place of the join command.
             invocation.result(() -> MemberText.json(member, false), () -> "");
             invocation.progress(
-                    node + " was added, but the line for its machine could not be made: 'clusterctl member invite "
-                            + node + "' prints it");
+                    node + " was added, but its join command could not be created: run 'clusterctl member invite " + node + "' to print it");
         }
         return ExitCode.OK;
     }

@@ -8,11 +8,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Who belongs to the cluster: only the commands below it do anything. */
+/** Groups the membership subcommands. It does nothing by itself. */
 @Command(
         name = "member",
         sortOptions = false,
-        description = "Takes nodes into the cluster and out of it, and says what part each has to play.",
+        description = "Add, remove, list and configure cluster members.",
         synopsisSubcommandLabel = "COMMAND",
         footer = {"  clusterctl member list", "  clusterctl member add n4 --host db4"})
 public final class MemberCommand implements Callable<Integer> {
@@ -35,7 +35,6 @@ public final class MemberCommand implements Callable<Integer> {
     public Integer call() {
         throw new ParameterException(
                 spec.commandLine(),
-                "no command given, expected one of "
-                        + String.join(", ", spec.subcommands().keySet()));
+                "command is missing: expected one of " + String.join(", ", spec.subcommands().keySet()));
     }
 }

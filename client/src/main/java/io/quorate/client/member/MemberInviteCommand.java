@@ -12,13 +12,13 @@ import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The line that makes a node of a machine, for a member that has not joined yet. */
+/** Prints the join command for a member that has not joined yet. */
 @Command(
         name = "invite",
         sortOptions = false,
         description = {
-            "Prints the line that makes a node of its machine, for a member that has been added or replaced and has not joined yet.",
-            "Whoever has it gets the cluster's passwords and keys, until the node has joined or the next day has ended."
+            "Print the join command for a member that was added or replaced and has not joined yet.",
+            "Its join token gives access to the cluster's passwords and keys until the node has joined, or until the end of the next day."
         },
         footer = "  clusterctl member invite n4")
 final class MemberInviteCommand implements Callable<Integer> {
@@ -26,7 +26,7 @@ final class MemberInviteCommand implements Callable<Integer> {
 
     private final Invocation invocation;
 
-    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Its name.")
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Name of the node.")
     private String node = "";
 
     MemberInviteCommand(Invocation invocation) {
@@ -41,7 +41,11 @@ final class MemberInviteCommand implements Callable<Integer> {
         }
     }
 
-    /** @param json for programs, with the line */
+    /**
+     * Requests a join token for the node and prints the join command.
+     *
+     * @param json builds the JSON output from the join command
+     */
     static ExitCode invite(Invocation invocation, ClusterClient client, String node, UnaryOperator<String> json) {
         InviteMemberRequest request = InviteMemberRequest.newBuilder()
                 .setNode(node)
@@ -51,8 +55,7 @@ final class MemberInviteCommand implements Callable<Integer> {
             String line = "quorate-agent join " + reply.getEndpoint() + " " + reply.getInvitation();
             invocation.result(() -> json.apply(line), () -> line + "\n");
             invocation.progress(
-                    "Run this on the machine of " + node + ", then start its agent. Until it has joined, treat the line"
-                            + " like a password: it gives the cluster's secrets away");
+                    "Run this command on the machine of " + node + ", then start its agent. Until the node has joined, treat the command" + " like a password: it gives access to the cluster's secrets");
             return ExitCode.OK;
         });
     }

@@ -7,11 +7,11 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** The members as they are recorded: also of those that do not answer. */
+/** Lists the recorded members, including those that are unreachable. */
 @Command(
         name = "list",
         sortOptions = false,
-        description = "Shows what is recorded of each member: the part that it has to play, and its addresses.",
+        description = "List the members with their configured roles and addresses.",
         footer = "  clusterctl member list")
 final class MemberListCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);

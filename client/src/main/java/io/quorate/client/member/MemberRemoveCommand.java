@@ -12,13 +12,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Takes a node out of the cluster. */
+/** Removes a node from the cluster. */
 @Command(
         name = "remove",
         sortOptions = false,
         description = {
-            "Takes a node out of the cluster. Stop its agent and its PostgreSQL first.",
-            "Its data stays where it is; to come back the node is added as a new one."
+            "Remove a node from the cluster. Stop its agent and its PostgreSQL server first.",
+            "Its data is left in place. To bring the node back, add it as a new member."
         },
         footer = "  clusterctl member remove n3")
 final class MemberRemoveCommand implements Callable<Integer> {
@@ -26,10 +26,10 @@ final class MemberRemoveCommand implements Callable<Integer> {
 
     private final Invocation invocation;
 
-    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Its name.")
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Name of the node.")
     private String node = "";
 
-    @Option(names = "--dry-run", description = "Only check whether it is possible.")
+    @Option(names = "--dry-run", description = "Only check whether the operation is possible.")
     private boolean isDryRun;
 
     MemberRemoveCommand(Invocation invocation) {

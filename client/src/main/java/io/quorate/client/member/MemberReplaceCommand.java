@@ -20,13 +20,13 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Takes a node in anew whose disks are lost. */
+/** Allows a node whose disks were lost to join the cluster again. */
 @Command(
         name = "replace",
         sortOptions = false,
         description = {
-            "Lets a node whose Raft log or disks are lost join again, under its name and at its addresses.",
-            "Another machine gets a name of its own: 'clusterctl member add NEW --in-place-of NODE'."
+            "Allow a node that has lost its Raft log or its disks to join again with the same name and addresses.",
+            "To replace it with a different machine, use a new name: 'clusterctl member add NEW --in-place-of NODE'."
         },
         footer = "  clusterctl member replace n3")
 final class MemberReplaceCommand implements Callable<Integer> {
@@ -37,10 +37,10 @@ final class MemberReplaceCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Its name.")
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Name of the node.")
     private String node = "";
 
-    @Option(names = "--dry-run", description = "Only check whether it is possible.")
+    @Option(names = "--dry-run", description = "Only check whether the operation is possible.")
     private boolean isDryRun;
 
     MemberReplaceCommand(Invocation invocation) {
@@ -64,12 +64,7 @@ final class MemberReplaceCommand implements Callable<Integer> {
         if (lost.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "'" + node + "' is no member; members are "
-                            + String.join(
-                                    ", ",
-                                    status.getMembersList().stream()
-                                            .map(member -> member.getMember().getName())
-                                            .toList()));
+                    "invalid value \"" + node + "\" for NODE: expected one of the members " + String.join(", ", status.getMembersList().stream().map(member -> member.getMember().getName()).toList()));
         }
         AddMemberRequest request = AddMemberRequest.newBuilder()
                 .setMember(lost.get())

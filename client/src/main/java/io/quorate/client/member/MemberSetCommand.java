@@ -29,14 +29,14 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** Gives a member another part to play. */
+/** Changes a member's priority, its eligibility as a synchronous standby, or its maintenance mode. */
 @Command(
         name = "set",
         sortOptions = false,
         description = {
-            "Changes what part a node has to play. What is not named stays as it is.",
-            "In maintenance its PostgreSQL is yours: stop it, start it, repair it. Nobody chooses the node or waits for it, and it stays read-only.",
-            "The command returns when nothing rests on the node any more."
+            "Change the attributes of a member. Attributes that you do not specify stay unchanged.",
+            "In maintenance mode you can stop, start and repair PostgreSQL yourself. The node stays read-only, is not promoted, and no commit waits for it.",
+            "With --maintenance on, the command returns when the cluster no longer depends on the node."
         },
         footer = {"  clusterctl member set n2 --priority 80", "  clusterctl member set n3 --maintenance on"})
 final class MemberSetCommand implements Callable<Integer> {
@@ -49,7 +49,7 @@ final class MemberSetCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Its name.")
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Name of the node.")
     private String node = "";
 
     @ArgGroup
@@ -63,52 +63,52 @@ final class MemberSetCommand implements Callable<Integer> {
             paramLabel = "on|off",
             converter = OnOrOff.class,
             completionCandidates = Names.class,
-            description = "Its PostgreSQL is looked after by you, or by its agent.")
+            description = "Turn maintenance mode on (you manage PostgreSQL) or off (the agent manages it).")
     private @Nullable Switch maintenance;
 
     @Option(
             names = "--few-standbys",
-            description = "Also where too few standbys are left for writes (durability strict) or for a failover.")
+            description = "Proceed even if too few standbys remain for writes (durability strict) or for a failover.")
     private boolean mayStandbysBeFew;
 
-    @Option(names = "--dry-run", description = "Only check whether it is possible.")
+    @Option(names = "--dry-run", description = "Only check whether the operation is possible.")
     private boolean isDryRun;
 
-    /** Whether it is chosen as primary. */
+    /** The options that control whether the node is promoted. */
     static final class Choice {
         @Option(
                 names = "--priority",
                 paramLabel = "0-100",
-                description = "Among standbys that hold equally much the higher is chosen; 0 is never.")
+                description = "Failover priority. Among standbys with the same WAL, the highest is promoted; 0 means never.")
         private @Nullable Integer priority;
 
-        @Option(names = "--no-failover", description = "It is never chosen: the same as --priority 0.")
+        @Option(names = "--no-failover", description = "Never promote the node automatically. Equivalent to --priority 0.")
         private boolean isNever;
     }
 
-    /** Whether writes wait for its standby. */
+    /** The options that control whether the node can be a synchronous standby. */
     static final class Acknowledging {
-        @Option(names = "--sync", description = "Writes may wait for its standby.")
+        @Option(names = "--sync", description = "Allow the node to be a synchronous standby.")
         private boolean mayAcknowledge;
 
-        @Option(names = "--no-sync", description = "No write waits for its standby.")
+        @Option(names = "--no-sync", description = "Never use the node as a synchronous standby.")
         private boolean neverAcknowledges;
     }
 
-    /** What a shell may complete. */
+    /** The completion candidates for {@code --maintenance}. */
     static final class Names extends Candidates {
         Names() {
             super(List.of("on", "off"));
         }
     }
 
-    /** Not a boolean: picocli takes no other words for those than true and false. */
+    /** The value of an on/off option. It is not a boolean, because picocli accepts only true and false for those. */
     enum Switch {
         ON,
         OFF
     }
 
-    /** Reads what was typed. */
+    /** Parses an on/off value. */
     static final class OnOrOff implements ITypeConverter<Switch> {
         @Override
         public Switch convert(String text) {
@@ -130,8 +130,7 @@ final class MemberSetCommand implements Callable<Integer> {
         if (!request.hasPriority() && !request.hasMayAcknowledge() && !request.hasMaintenance()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "nothing to change of '" + node
-                            + "', expected --priority, --no-failover, --sync, --no-sync or --maintenance");
+                    "no change specified for '" + node + "': expected --priority, --no-failover, --sync, --no-sync or --maintenance");
         }
         Timeouts patience = Timeouts.of(invocation.timeout(TIMEOUT));
         try (ClusterClient client = invocation.connect()) {
@@ -171,14 +170,14 @@ final class MemberSetCommand implements Callable<Integer> {
         return missing.isEmpty() ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
     }
 
-    /** What keeps maintenance from beginning; empty once it has begun. */
+    /** Waits until the node is in maintenance. Returns what still prevents that at the timeout, or empty on success. */
     private Optional<String> await(ClusterClient client, Timeouts patience) {
         Optional<String> told = Optional.empty();
         Optional<String> missing;
         do {
             missing = client.status(patience.forOne(QUESTION)) instanceof Outcome.Done<ClusterStatus> now
                     ? missing(now.value())
-                    : Optional.of("no agent answers");
+                    : Optional.of("no agent is responding");
             if (missing.isPresent() && !missing.equals(told)) {
                 told = missing;
                 invocation.progress(ProgressLine.of(patience.elapsed().toMillis(), "maintenance", missing.get()));
@@ -189,12 +188,12 @@ final class MemberSetCommand implements Callable<Integer> {
 
     private Optional<String> missing(ClusterStatus status) {
         if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
-            return Optional.of("no majority confirms it");
+            return Optional.of("no majority has confirmed the change");
         }
         return status.getMembersList().stream()
                         .filter(member -> member.getMember().getName().equals(node))
                         .anyMatch(MemberStatus::getInMaintenance)
                 ? Optional.empty()
-                : Optional.of("writes or the next election still need " + node);
+                : Optional.of("commits or the next election still depend on " + node);
     }
 }

@@ -12,34 +12,30 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What {@code clusterctl member add}, {@code replace} and {@code remove} came to. */
+/** Formats the results of the {@code clusterctl member} subcommands. */
 public final class MemberText {
     private static final String NONE = "-";
 
     private MemberText() {}
 
-    /** What comes next, in lines that are each ended by a line feed. */
+    /** Returns the result of adding a member, with the next steps. Each line ends with a line feed. */
     public static String added(Member member, boolean isDryRun) {
         if (isDryRun) {
             return member.getName() + " can be added; nothing was changed\n";
         }
-        return member.getName() + " may join\n"
-                + "On its machine: quorate-agent join --endpoints HOST:PORT of a member's agent, then start the agent.\n"
-                + "If its configuration or the secrets are not there: the line that 'clusterctl member invite "
-                + member.getName()
-                + "' prints.\n";
+        return member.getName() + " can now join\n" + "On its machine, run 'quorate-agent join --endpoints HOST:PORT' with the address of a member's agent, then start the agent.\n" + "If that machine has no configuration or secrets yet, run the command that 'clusterctl member invite " + member.getName() + "' prints instead.\n";
     }
 
     public static String removed(String node, boolean isDryRun) {
         return isDryRun
                 ? node + " can be removed; nothing was changed\n"
-                : node + " is no member any more; its data is left where it is\n";
+                : node + " is no longer a member; its data was left in place\n";
     }
 
     /**
-     * One line for each thing that is to know.
+     * Returns the result of changing a member, as one or more lines.
      *
-     * @param missing what keeps maintenance from beginning
+     * @param missing what still prevents the node from entering maintenance
      */
     public static String set(Member member, boolean isDryRun, Optional<String> missing) {
         String name = member.getName();
@@ -47,21 +43,19 @@ public final class MemberText {
                 .append(isDryRun ? " would have" : " has")
                 .append(" priority ")
                 .append(member.getPriority())
-                .append(member.getPriority() == 0 ? " (never chosen)" : "")
-                .append(member.getNeverAcknowledges() ? "; no write waits for it\n" : "; writes may wait for it\n");
+                .append(member.getPriority() == 0 ? " (never promoted automatically)" : "")
+                .append(member.getNeverAcknowledges() ? "; it is never a synchronous standby\n" : "; it can be a synchronous standby\n");
         if (member.getMaintenanceAsked()) {
-            lines.append(missing.map(what -> "not in maintenance yet: " + what
-                            + "; do nothing with its PostgreSQL before 'clusterctl member list' says so\n")
+            lines.append(missing.map(what -> "not in maintenance yet: " + what + "; do not touch its PostgreSQL server until 'clusterctl member list' shows that maintenance is on\n")
                     .orElse(
                             isDryRun
-                                    ? "it would go into maintenance\n"
-                                    : "it is in maintenance: its PostgreSQL is yours until 'clusterctl member set "
-                                            + name + " --maintenance off'\n"));
+                                    ? "the node would enter maintenance\n"
+                                    : "the node is in maintenance: you manage its PostgreSQL server until you run 'clusterctl member set " + name + " --maintenance off'\n"));
         }
         return lines.append(isDryRun ? "nothing was changed\n" : "").toString();
     }
 
-    /** One JSON object. */
+    /** Returns the result of changing a member as a JSON object. */
     public static String setJson(Member member, boolean isDryRun, Optional<String> missing) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("member", member.getName());
@@ -73,7 +67,7 @@ public final class MemberText {
         }));
     }
 
-    /** A table of what is recorded. */
+    /** Returns the recorded members as a table. */
     public static String list(ClusterStatus status) {
         TextTable table = new TextTable(
                 List.of("NAME", "KIND", "PRIORITY", "SYNC", "MAINTENANCE", "RAFT", "API", "POSTGRES"),
@@ -95,7 +89,7 @@ public final class MemberText {
         return table.render();
     }
 
-    /** An array of objects. */
+    /** Returns the recorded members as a JSON array. */
     public static String listJson(ClusterStatus status) {
         return JsonText.of(json -> json.array(elements -> {
             for (MemberStatus seen : status.getMembersList()) {
@@ -131,7 +125,7 @@ public final class MemberText {
         return seen.getMember().getMaintenanceAsked() ? "asked" : "off";
     }
 
-    /** One JSON object. */
+    /** Returns the result of adding or replacing a member as a JSON object. */
     public static String json(Member member, boolean isDryRun) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("member", member.getName());
@@ -141,9 +135,9 @@ public final class MemberText {
     }
 
     /**
-     * One JSON object.
+     * Returns the result of adding a member, with its join command, as a JSON object.
      *
-     * @param line to run on its machine
+     * @param line the join command to run on the member's machine
      */
     public static String invitedJson(Member member, String line) {
         return JsonText.of(json -> json.object(fields -> {
@@ -154,7 +148,7 @@ public final class MemberText {
         }));
     }
 
-    /** One JSON object. */
+    /** Returns a member's join command as a JSON object. */
     public static String invitedJson(String node, String line) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("member", node);
@@ -162,7 +156,7 @@ public final class MemberText {
         }));
     }
 
-    /** One JSON object. */
+    /** Returns the result of removing a member as a JSON object. */
     public static String removedJson(String node, boolean isDryRun) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("member", node);

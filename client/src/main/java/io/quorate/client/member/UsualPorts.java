@@ -6,7 +6,7 @@ import io.quorate.proto.v1.MemberStatus;
 import java.util.List;
 import java.util.function.Function;
 
-/** On which ports the members of a cluster listen, if all have the same; else the standard ones. */
+/** The ports for a new member: those of the existing members if all use the same, and otherwise the defaults. */
 record UsualPorts(String raftPort, String apiPort, String postgresPort) {
     static UsualPorts of(ClusterStatus status) {
         return new UsualPorts(

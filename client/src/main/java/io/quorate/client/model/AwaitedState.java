@@ -9,32 +9,33 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A state of the cluster that a script waits for. {@link Shortfall} tells what a status lacks to be in it.
+ * A cluster state that {@code clusterctl wait} waits for. {@link Shortfall} lists the conditions of the state that a
+ * status does not meet.
  *
- * @param text as it was typed
- * @param subject a node's name, or an epoch; empty for the cluster as a whole
+ * @param text the state as given on the command line
+ * @param subject a node name or an epoch; empty for the cluster as a whole
  */
 public record AwaitedState(String text, Kind kind, Optional<String> subject) {
-    /** What {@link #parse} accepts, for people. */
+    /** Describes the values that {@link #parse} accepts, for error messages. */
     public static final String ALLOWED =
             "healthy, primary, primary=NODE, epoch=N, streaming, streaming=NODE, running, paused or quorum";
 
     private static final String OF_NODE = "(?:=([a-z][a-z0-9-]{0,29}))?";
 
-    /** The states, without their subjects. */
+    /** The kinds of state, without their node or epoch argument. */
     public enum Kind {
-        /** Clients can write, and every node does what it does in a healthy cluster. */
+        /** The primary accepts writes, and every node is in the state that its role has in a healthy cluster. */
         HEALTHY("healthy"),
-        /** Clients can write; with a node: on that one. */
+        /** A primary accepts writes. If a node is given, it must be that node. */
         PRIMARY("primary" + OF_NODE),
-        /** Clients can write in this epoch or a later one. */
+        /** A primary accepts writes in the given epoch or a later one. */
         EPOCH("epoch=([1-9][0-9]{0,17})"),
-        /** Every data node but the primary streams; with a node: that one does. */
+        /** Every data node except the primary is streaming. If a node is given, only that node must be. */
         STREAMING("streaming" + OF_NODE),
-        /** Automatic actions are on. */
+        /** Automatic actions are enabled. */
         RUNNING("running"),
         PAUSED("paused"),
-        /** A majority of the voters answers. */
+        /** A majority of the voters responds. */
         QUORUM("quorum");
 
         private final Pattern pattern;
@@ -44,7 +45,11 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
         }
     }
 
-    /** @throws IllegalArgumentException if the text is not one of {@link #ALLOWED} */
+    /**
+     * Parses a state.
+     *
+     * @throws IllegalArgumentException if the text is not one of {@link #ALLOWED}
+     */
     public static AwaitedState parse(String text) {
         for (Kind kind : Kind.values()) {
             Matcher matcher = kind.pattern.matcher(text);
@@ -58,7 +63,10 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
         throw new IllegalArgumentException("'" + text + "', expected " + ALLOWED);
     }
 
-    /** Why this cluster can never be in that state; empty when it can, or when no majority has told its members. */
+    /**
+     * Returns the reason why this cluster can never reach the state. Returns empty if it can, or if no majority has
+     * confirmed the member list.
+     */
     public Optional<String> mistake(ClusterStatus status) {
         boolean namesNode = subject.isPresent() && kind != Kind.EPOCH;
         if (!namesNode || status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
@@ -70,7 +78,6 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
                 .toList();
         return nodes.contains(subject.get())
                 ? Optional.empty()
-                : Optional.of("'" + text + "' names no node with a PostgreSQL of cluster " + status.getCluster()
-                        + ", expected one of " + String.join(", ", nodes));
+                : Optional.of("'" + text + "' does not name a data node of cluster " + status.getCluster() + ": expected one of " + String.join(", ", nodes));
     }
 }

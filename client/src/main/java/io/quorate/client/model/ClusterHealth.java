@@ -7,13 +7,16 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
 import java.util.List;
 
-/** How a cluster is, as far as one status tells. A pause alone does not make it less than healthy. */
+/** The overall health of a cluster according to one status. A paused cluster can still be healthy. */
 public enum ClusterHealth {
-    /** One running primary that holds the lease and accepts writes, every standby streaming and replaying, every node reachable; confirmed by a majority. */
+    /**
+     * A majority has confirmed that one running primary holds the lease and accepts writes, that every standby is
+     * streaming and replaying, and that every node is reachable.
+     */
     HEALTHY,
-    /** Confirmed by a majority, and something is not as it should be. */
+    /** A majority has confirmed the status, but the cluster is not healthy. */
     DEGRADED,
-    /** No majority confirmed the answer. */
+    /** No majority has confirmed the status. */
     PARTIAL;
 
     public static ClusterHealth of(ClusterStatus status) {

@@ -16,8 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a cluster lacks to be in a state. No state counts as reached before a majority has confirmed it. Nothing that changes all the time
- * is told: a new text is news.
+ * Lists the conditions of an awaited state that the cluster does not meet. A state counts as reached only when a
+ * majority has confirmed it. The messages contain no constantly changing values, so a changed message always means a
+ * real change.
  */
 public final class Shortfall {
     private final ClusterStatus status;
@@ -28,7 +29,7 @@ public final class Shortfall {
         this.members = status.getMembersList().stream().map(MemberView::of).toList();
     }
 
-    /** One text for each thing that is missing; empty when the state is reached. */
+    /** Returns one message for each unmet condition. The list is empty when the state is reached. */
     public static List<String> of(ClusterStatus status, AwaitedState state) {
         return new Shortfall(status).find(state).toList();
     }
@@ -53,13 +54,13 @@ public final class Shortfall {
                 .filter(member -> member.isIn(MemberState.UNREACHABLE))
                 .map(MemberView::name)
                 .collect(Collectors.joining(", "));
-        return "no majority of the voters answers" + (lost.isEmpty() ? "" : " (not reachable: " + lost + ")");
+        return "no majority of the voters is responding" + (lost.isEmpty() ? "" : " (unreachable: " + lost + ")");
     }
 
     private Stream<String> healthy() {
         Stream<String> rivals = members.stream()
                 .filter(member -> member.role() == MemberRole.PRIMARY && !isPrimary(member))
-                .map(member -> member.name() + " says that it is primary");
+                .map(member -> member.name() + " also reports that it is the primary");
         return Stream.of(
                         writes(),
                         doing(member -> !member.isWell()),
@@ -69,7 +70,10 @@ public final class Shortfall {
                 .flatMap(texts -> texts);
     }
 
-    /** A standby streams some moments before writes wait for it. Until then nobody could take over. */
+    /**
+     * Reports the streaming standbys while the primary has no synchronous standby yet. A standby starts streaming
+     * shortly before commits wait for it, and cannot take over until then.
+     */
     private Stream<String> solitude() {
         boolean isAlone = status.getSettings().getDurability() != Durability.DURABILITY_ASYNC
                 && WritablePrimary.isEstablished(status)
@@ -79,7 +83,7 @@ public final class Shortfall {
                         && MemberView.of(member).isIn(MemberState.STREAMING)
                         && !member.getMember().getNeverAcknowledges()
                         && !member.getMember().getMaintenanceAsked())
-                .map(member -> "no write waits for " + member.getMember().getName() + " yet");
+                .map(member -> member.getMember().getName() + " is not a synchronous standby yet");
     }
 
     private Stream<String> primary(Optional<String> node) {
@@ -103,7 +107,7 @@ public final class Shortfall {
         return Stream.concat(notStreaming, standbyFaults(node));
     }
 
-    /** A WAL receiver also streams while nothing is replayed. */
+    /** Reports streaming standbys that are unhealthy. A WAL receiver keeps streaming even while no WAL is replayed. */
     private Stream<String> standbyFaults(Optional<String> node) {
         return status.getMembersList().stream()
                 .filter(member -> MemberView.of(member).isIn(MemberState.STREAMING))
@@ -123,9 +127,9 @@ public final class Shortfall {
         return Stream.of(
                 switch (kind) {
                     case KIND_PAUSED -> "the cluster is paused";
-                    case KIND_RESUMING -> "the cluster is resuming: the lease's holder has not renewed it yet";
+                    case KIND_RESUMING -> "the cluster is resuming: the lease holder has not renewed its lease yet";
                     case KIND_RUNNING -> "the cluster is not paused";
-                    case KIND_UNSPECIFIED, UNRECOGNIZED -> "whether the cluster is paused is not known";
+                    case KIND_UNSPECIFIED, UNRECOGNIZED -> "it is unknown whether the cluster is paused";
                 });
     }
 
@@ -138,7 +142,7 @@ public final class Shortfall {
                 .filter(isMissing)
                 .map(member -> member.state()
                         .map(state -> member.name() + " is " + state.word())
-                        .orElse("what " + member.name() + " does is not known"));
+                        .orElse("the state of " + member.name() + " is unknown"));
     }
 
     private boolean isPrimary(MemberView member) {

@@ -11,7 +11,10 @@ import java.io.UncheckedIOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** One JSON document. Jackson's generator alone: its object mapper would cost a third of clusterctl's start-up. */
+/**
+ * Writes one JSON document. Only Jackson's streaming generator is used, because its object mapper would account for a
+ * third of clusterctl's startup time.
+ */
 public final class JsonText {
     private final JsonGenerator generator;
 
@@ -24,14 +27,14 @@ public final class JsonText {
         void write(JsonText json) throws IOException;
     }
 
-    /** Indented, ended by a line feed. */
+    /** Returns the document as indented text that ends with a line feed. */
     public static String of(Body body) {
         StringWriter text = new StringWriter();
         try (JsonGenerator generator = new JsonFactory().createGenerator(text)) {
             generator.setPrettyPrinter(printer());
             body.write(new JsonText(generator));
         } catch (IOException failure) {
-            throw new UncheckedIOException("writing JSON into memory", failure);
+            throw new UncheckedIOException("could not write JSON to a string", failure);
         }
         return text + "\n";
     }
@@ -65,7 +68,7 @@ public final class JsonText {
         array(elements);
     }
 
-    /** An array of texts. */
+    /** Writes a field whose value is an array of strings. */
     public void texts(String name, Iterable<String> values) throws IOException {
         generator.writeArrayFieldStart(name);
         for (String value : values) {
@@ -75,7 +78,7 @@ public final class JsonText {
     }
 
     public void field(String name, @Nullable String value) throws IOException {
-        // Writes null for null.
+        // A null value is written as JSON null.
         generator.writeStringField(name, value);
     }
 
@@ -91,7 +94,7 @@ public final class JsonText {
         generator.writeNullField(name);
     }
 
-    /** A number; null when it is not known. */
+    /** Writes a number field, or null if the value is empty. */
     public void number(String name, Optional<? extends Number> value) throws IOException {
         if (value.isPresent()) {
             field(name, value.get().longValue());
@@ -100,7 +103,7 @@ public final class JsonText {
         }
     }
 
-    /** True or false; null when it is not known. */
+    /** Writes a boolean field, or null if the value is empty. */
     public void flag(String name, Optional<Boolean> value) throws IOException {
         if (value.isPresent()) {
             field(name, value.get().booleanValue());
@@ -109,7 +112,7 @@ public final class JsonText {
         }
     }
 
-    /** A text; null when it is not known. */
+    /** Writes a string field, or null if the value is empty. */
     public void text(String name, Optional<String> value) throws IOException {
         field(name, value.orElse(null));
     }

@@ -7,9 +7,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Breaks sentences between words where a line of a terminal ends. What goes on stands below the first word of its line.
+ * Wraps text at word boundaries to fit the terminal. Continuation lines are aligned with the first word of their line.
  *
- * @param columns of the terminal; 0 for pipes and files: one line there stays one line
+ * @param columns the width of the terminal; 0 for pipes and files, where lines are not wrapped
  */
 public record LineWidth(int columns) {
     public static final LineWidth UNLIMITED = new LineWidth(0);
@@ -19,7 +19,7 @@ public record LineWidth(int columns) {
     private static final Pattern BETWEEN_WORDS = Pattern.compile("(?<=[^ ])(?= )");
     private static final int LEAST = 40;
 
-    /** Lines, each ended by a line feed, as they were or broken. */
+    /** Returns the text with long lines wrapped. Each line ends with a line feed. */
     public String fit(String lines) {
         return columns < LEAST
                 ? lines
@@ -34,7 +34,7 @@ public record LineWidth(int columns) {
         String next = " ".repeat(margin.find() ? margin.end() : 0);
         List<String> broken = new ArrayList<>();
         StringBuilder present = new StringBuilder();
-        // The blanks between two words go with the second one, and are lost where it begins a line.
+        // The spaces between two words belong to the second word, and are dropped if it starts a new line.
         for (String word : BETWEEN_WORDS.splitAsStream(line).toList()) {
             if (length(present) + length(word) > columns && length(present) > next.length()) {
                 broken.add(present.toString());

@@ -9,7 +9,11 @@ public final class RetainedText {
     private final RetainedData data;
     private final String stoppedAt;
 
-    /** @param time formats milliseconds since the epoch */
+    /**
+     * Creates a description of the data that the given node has retained.
+     *
+     * @param time formats milliseconds since the Unix epoch
+     */
     public RetainedText(String node, RetainedData data, LongFunction<String> time) {
         this.stoppedAt = time.apply(data.getStoppedAtMs());
         this.node = node;
@@ -18,9 +22,6 @@ public final class RetainedText {
 
     /** Returns two lines: what the cluster returns to, and what is lost. */
     public String consequences() {
-        return "The cluster returns to its state of " + stoppedAt + " (PostgreSQL " + data.getVersion()
-                + "), which is retained in " + data.getPath() + " on " + node + ".\n"
-                + "Clients lose every change that was committed since then. The present data are retained on " + node
-                + ", and the standbys are cloned again.\n";
+        return "The cluster returns to its state at " + stoppedAt + " (PostgreSQL " + data.getVersion() + "), which is retained in " + data.getPath() + " on " + node + ".\n" + "Clients lose every change that was committed since then. The current data is retained on " + node + ", and the standbys are cloned again.\n";
     }
 }

@@ -1,8 +1,8 @@
 package io.quorate.client.output;
 
-/** Emphasis on terminals; everything is also said in words. */
+/** Adds colour and bold text for terminals. Emphasis never carries information that the text does not. */
 public enum Style {
-    /** For pipes, files, and terminals of people who set NO_COLOR. */
+    /** No emphasis, for pipes, files, and terminals with NO_COLOR set. */
     PLAIN,
     COLOUR;
 

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** Columns as wide as their widest cell, two spaces apart; numbers to the right. */
+/**
+ * Lays out a text table. Each column is as wide as its widest cell, columns are two spaces apart, and numeric columns
+ * are right-aligned.
+ */
 public final class TextTable {
     private static final String GAP = "  ";
 
@@ -18,19 +21,27 @@ public final class TextTable {
         this.rightAligned = Set.copyOf(rightAligned);
     }
 
-    /** @param emphasis put around the text after it was padded: escape sequences have no width */
+    /**
+     * One cell of the table.
+     *
+     * @param emphasis wraps the text in escape sequences, which do not count towards the column width
+     */
     public record Cell(String text, UnaryOperator<String> emphasis) {
         public Cell(String text) {
             this(text, plain -> plain);
         }
     }
 
-    /** @param cells as many as there are headings */
+    /**
+     * Adds a row.
+     *
+     * @param cells one cell for each heading
+     */
     public void add(List<Cell> cells) {
         rows.add(List.copyOf(cells));
     }
 
-    /** Lines, each ended by a line feed, without spaces at their ends. */
+    /** Returns the table. Each line ends with a line feed and has no trailing spaces. */
     public String render() {
         StringBuilder text = new StringBuilder();
         appendRow(text, headings.stream().map(Cell::new).toList());

@@ -7,11 +7,11 @@ import io.quorate.proto.v1.SwitchoverKind;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The messages' enums in the words of tables and JSON; null is "not known". */
+/** Converts protobuf enums to the names that tables and JSON use. A null result means unknown. */
 public final class Words {
     private Words() {}
 
-    /** What is not confirmed by a majority is partial, whatever else it says. */
+    /** Returns the name of the status source. Any status that a majority has not confirmed is partial. */
     public static String source(StatusSource source) {
         return switch (source) {
             case STATUS_SOURCE_QUORUM -> "quorum";
@@ -28,7 +28,10 @@ public final class Words {
         };
     }
 
-    /** Automatic actions are off from the pause until the renewal that ends the resume; empty when not known. */
+    /**
+     * Returns true if automatic actions are off, which lasts from the pause until the lease renewal that completes the
+     * resume. Returns empty if the state is unknown.
+     */
     public static Optional<Boolean> isPaused(PauseState pause) {
         return switch (pause.getKind()) {
             case KIND_PAUSED, KIND_RESUMING -> Optional.of(true);

@@ -9,13 +9,16 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 
-/** YAML with the fields of a JSON document, so that neither can have one that the other lacks. */
+/** Converts a JSON document to YAML, so that both formats always have the same fields. */
 public final class YamlText {
     private YamlText() {}
 
-    /** Each document begins with its marker: those of a command that goes on can be told apart. */
+    /**
+     * Converts the JSON text. Each document starts with a {@code ---} marker, so that the documents of a continuously
+     * running command can be separated.
+     */
     public static String of(String json) {
-        // Texts stay in quotes: "no", "1e3" and dates would be something else without.
+        // Strings stay quoted, because YAML would read "no", "1e3" and dates as other types.
         YAMLFactory factory =
                 YAMLFactory.builder().disable(YAMLGenerator.Feature.SPLIT_LINES).build();
         StringWriter yaml = new StringWriter();
@@ -25,7 +28,7 @@ public final class YamlText {
                 generator.copyCurrentStructure(parser);
             }
         } catch (IOException failure) {
-            throw new UncheckedIOException("writing YAML into memory", failure);
+            throw new UncheckedIOException("could not write YAML to a string", failure);
         }
         return yaml.toString();
     }

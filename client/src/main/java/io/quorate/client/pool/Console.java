@@ -19,9 +19,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One session at PgBouncer's console, in the simple queries of PostgreSQL's protocol (its manual, "Message Formats"). PgBouncer lets its own
- * user in over its socket as {@code pgbouncer}, without a password (its manual, "Admin console"): so there is none to keep. No wait is without
- * a limit. For one thread.
+ * A session on the PgBouncer admin console, which uses PostgreSQL's simple query protocol (see "Message Formats" in the
+ * PostgreSQL manual). PgBouncer accepts its own operating system user on its Unix socket as {@code pgbouncer} without a
+ * password (see "Admin console" in its manual), so no password has to be stored. Every wait has a timeout. Not
+ * thread-safe.
  */
 final class Console implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(2);
@@ -40,7 +41,11 @@ final class Console implements AutoCloseable {
         this.selector = selector;
     }
 
-    /** @throws ConsoleRefusal if PgBouncer does not let this user in */
+    /**
+     * Connects to the admin console and logs in.
+     *
+     * @throws ConsoleRefusal if PgBouncer rejects the current user
+     */
     static Console open(Path socket) throws IOException {
         Console console = new Console(SocketChannel.open(StandardProtocolFamily.UNIX), Selector.open());
         try {
@@ -48,18 +53,17 @@ final class Console implements AutoCloseable {
             return console;
         } catch (ConsoleRefusal e) {
             console.close();
-            throw new ConsoleRefusal("PgBouncer at " + socket + " does not let " + System.getProperty("user.name")
-                    + " in (" + e.getMessage() + "): run this as the user that PgBouncer runs as");
+            throw new ConsoleRefusal("PgBouncer at " + socket + " rejected the login of user " + System.getProperty("user.name") + " (" + e.getMessage() + "): run this command as the user that PgBouncer runs as");
         } catch (IOException e) {
             console.close();
-            throw new IOException("PgBouncer does not answer at " + socket + ": " + e.getMessage(), e);
+            throw new IOException("could not connect to PgBouncer at " + socket + ": " + e.getMessage(), e);
         }
     }
 
     private void logIn(Path socket) throws IOException {
         channel.configureBlocking(false);
         if (!channel.connect(UnixDomainSocketAddress.of(socket))) {
-            throw new IOException("it takes no connection");
+            throw new IOException("the socket is not accepting connections");
         }
         channel.register(selector, SelectionKey.OP_READ);
         byte[] names = "user\0pgbouncer\0database\0pgbouncer\0\0".getBytes(UTF_8);
@@ -69,8 +73,10 @@ final class Console implements AutoCloseable {
     }
 
     /**
-     * @return the rows, by the names of their columns; NULL is an empty text
-     * @throws ConsoleRefusal with PgBouncer's error; the session is of no use then
+     * Runs a command and waits for its result.
+     *
+     * @return the rows as maps from column name to value; NULL is an empty string
+     * @throws ConsoleRefusal if PgBouncer reports an error, after which the session is unusable
      */
     List<Map<String, String>> run(String command) throws IOException {
         send(command);
@@ -88,9 +94,9 @@ final class Console implements AutoCloseable {
     }
 
     /**
-     * Whether what was sent is done, after waiting so long for it.
+     * Waits for the last command to complete, and returns false if it has not completed within the timeout.
      *
-     * @throws ConsoleRefusal with PgBouncer's error
+     * @throws ConsoleRefusal if PgBouncer reports an error
      */
     boolean hasAnswered(Duration patience) throws IOException {
         long end = System.nanoTime() + patience.toNanos();
@@ -98,7 +104,7 @@ final class Console implements AutoCloseable {
             int count = channel.read(input);
             long left = Duration.ofNanos(end - System.nanoTime()).toMillis();
             if (count < 0) {
-                throw new EOFException("PgBouncer has ended the session");
+                throw new EOFException("PgBouncer closed the connection");
             } else if (count == 0 && left <= 0) {
                 return false;
             } else if (count == 0) {
@@ -111,24 +117,27 @@ final class Console implements AutoCloseable {
 
     private void awaitAnswer() throws IOException {
         if (!hasAnswered(PATIENCE)) {
-            throw new IOException("no answer within " + PATIENCE.toSeconds() + " s");
+            throw new IOException("PgBouncer did not respond within " + PATIENCE.toSeconds() + " s");
         }
     }
 
-    /** A socket takes a few words at once, unless nobody has read for long. */
+    /**
+     * Sends a message without blocking. A short message fits into the socket buffer unless PgBouncer has stopped
+     * reading.
+     */
     private void write(ByteBuffer message) throws IOException {
         channel.write(message.flip());
         if (message.hasRemaining()) {
-            throw new IOException("PgBouncer reads nothing");
+            throw new IOException("could not send the command: PgBouncer is not reading from its socket");
         }
     }
 
-    /** Those that are there whole; true when PgBouncer is ready for the next command. */
+    /** Processes all complete messages in the buffer. Returns true when PgBouncer is ready for the next command. */
     private boolean takeMessages() throws IOException {
         while (input.position() >= HEADER) {
             int whole = 1 + input.getInt(1);
             if (whole < HEADER || whole > LONGEST_MESSAGE) {
-                throw new IOException("what answers there does not speak PostgreSQL's protocol");
+                throw new IOException("the server does not use the PostgreSQL protocol");
             }
             if (input.position() < whole) {
                 return false;
@@ -141,7 +150,7 @@ final class Console implements AutoCloseable {
             try {
                 take(message[0], ByteBuffer.wrap(message, HEADER, whole - HEADER));
             } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
-                throw new IOException("a message of PgBouncer's is cut off", e);
+                throw new IOException("received a truncated message from PgBouncer", e);
             }
         }
         return false;
@@ -149,7 +158,7 @@ final class Console implements AutoCloseable {
 
     private void take(byte type, ByteBuffer body) throws ConsoleRefusal {
         if (type == 'R' && body.getInt() != 0) {
-            throw new ConsoleRefusal("it asks for a password");
+            throw new ConsoleRefusal("a password is required");
         } else if (type == 'E') {
             throw new ConsoleRefusal(errorText(body));
         } else if (type == 'T') {
@@ -187,7 +196,7 @@ final class Console implements AutoCloseable {
                 return field.substring(1);
             }
         }
-        return "an error without words";
+        return "an error without a message";
     }
 
     private static String text(ByteBuffer body) {

@@ -2,7 +2,7 @@ package io.quorate.client.pool;
 
 import java.io.IOException;
 
-/** PgBouncer is there, and has said no; the message has its words. */
+/** Reports that PgBouncer is reachable but rejected a login or a command. The message contains PgBouncer's error. */
 public final class ConsoleRefusal extends IOException {
     private static final long serialVersionUID = 1;
 

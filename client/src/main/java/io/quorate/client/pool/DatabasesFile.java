@@ -11,7 +11,10 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 
-/** The file of databases that pgbouncer.ini includes. Every failure has a message for people that begins with its path. */
+/**
+ * The file with database definitions that pgbouncer.ini includes. Every exception has a message for the user that
+ * starts with the file's path.
+ */
 public final class DatabasesFile {
     private static final long MOST_BYTES = 16 << 20;
 
@@ -25,12 +28,11 @@ public final class DatabasesFile {
         return path;
     }
 
-    /** Whether it can be kept; changes nothing. */
+    /** Checks that the file can be parsed and replaced, without changing it. */
     public void check() throws IOException {
         Path directory = directoryOf(target());
         if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
-            throw new IOException(path + " cannot be replaced: allowed is a file in a directory that "
-                    + System.getProperty("user.name") + " can write to");
+            throw new IOException(path + " cannot be replaced: expected a file in a directory that user " + System.getProperty("user.name") + " can write to");
         }
         try {
             String unused = DatabasesText.pointedAt(read(), new Endpoint("any", 1));
@@ -39,7 +41,7 @@ public final class DatabasesFile {
         }
     }
 
-    /** @return whether it was changed, or made */
+    /** Points all databases in the file at the primary. Returns true if the file was changed or created. */
     boolean pointAt(Endpoint primary) throws IOException {
         try {
             String text = read();
@@ -58,12 +60,15 @@ public final class DatabasesFile {
             return "";
         }
         if (!Files.isRegularFile(path) || Files.size(path) > MOST_BYTES) {
-            throw new IOException("is no file of databases: allowed is a file of up to 16 MB");
+            throw new IOException("not a databases file: expected a regular file of at most 16 MB");
         }
         return Files.readString(path, ISO_8859_1);
     }
 
-    /** PgBouncer may read it at any moment, also after the power has failed. */
+    /**
+     * Replaces the file atomically and durably, because PgBouncer can read it at any time, including after a power
+     * failure.
+     */
     private void replace(String text) throws IOException {
         Path target = target();
         Path next = Files.createTempFile(directoryOf(target), ".databases", ".new");
@@ -78,7 +83,7 @@ public final class DatabasesFile {
         }
     }
 
-    /** A link stays one. */
+    /** Returns the real path of the file, so that replacing it preserves a symbolic link. */
     private Path target() throws IOException {
         return Files.exists(path) ? path.toRealPath() : path;
     }
@@ -89,7 +94,7 @@ public final class DatabasesFile {
 
     private IOException named(IOException e) {
         String why = e instanceof AccessDeniedException
-                ? "is not open to " + System.getProperty("user.name")
+                ? "permission denied for user " + System.getProperty("user.name")
                 : e.getMessage();
         return new IOException(path + ": " + why, e);
     }

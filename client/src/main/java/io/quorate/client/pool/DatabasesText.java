@@ -8,8 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The text of a file that pgbouncer.ini includes (its manual, "Section [databases]"). Host and port of each database are ours; all else
- * stays as its owner wrote it. Pure. No message quotes a value: passwords may stand there.
+ * Rewrites the text of a file that pgbouncer.ini includes (see "Section [databases]" in the PgBouncer manual). Only the
+ * host and port of each database are changed, and everything else is preserved. This class has no side effects. Error
+ * messages never quote a value, because the file can contain passwords.
  */
 final class DatabasesText {
     private static final String FIRST = """
@@ -18,7 +19,7 @@ final class DatabasesText {
             * =
             """;
 
-    /** As Latin-1 reads that of UTF-8. PgBouncer cannot read it. */
+    /** The UTF-8 byte order mark, decoded as Latin-1. PgBouncer cannot parse it, so it is removed. */
     private static final String BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
 
     private static final Pattern SECTION = Pattern.compile("\\[([^\\]]*)].*");
@@ -30,8 +31,11 @@ final class DatabasesText {
     private DatabasesText() {}
 
     /**
-     * @param text one character for each byte; an empty one becomes that for all databases
-     * @throws IOException with the number of a line that is not understood, and what is allowed
+     * Returns the text with every database pointed at the primary.
+     *
+     * @param text the file content, with one character for each byte; empty content is replaced by a wildcard entry for
+     *     all databases
+     * @throws IOException if a line cannot be parsed; the message gives the line number and the expected format
      */
     static String pointedAt(String text, Endpoint primary) throws IOException {
         String plain = text.startsWith(BYTE_ORDER_MARK) ? text.substring(BYTE_ORDER_MARK.length()) : text;
@@ -42,7 +46,7 @@ final class DatabasesText {
             String content = line.strip();
             Matcher section = SECTION.matcher(content);
             if (content.contains("\r") || content.contains("\0")) {
-                throw wrong(lines.size(), "has a carriage return or a zero in it", "ASCII or UTF-8 with line feeds");
+                throw wrong(lines.size(), "contains a carriage return or a NUL character", "ASCII or UTF-8 text with line feeds");
             } else if (section.matches()) {
                 isInDatabases = section.group(1).equals("databases");
                 lines.add(line);
@@ -54,8 +58,7 @@ final class DatabasesText {
             }
         }
         if (!hasDatabase) {
-            throw new IOException("names no database: allowed are lines such as 'app = pool_size=20' below"
-                    + " [databases], or an empty file for all databases");
+            throw new IOException("the file defines no database: expected lines such as 'app = pool_size=20' below" + " [databases], or an empty file for all databases");
         }
         return String.join("\n", lines);
     }
@@ -63,7 +66,7 @@ final class DatabasesText {
     private static String database(String content, Endpoint primary, int index) throws IOException {
         Matcher database = DATABASE.matcher(content);
         if (!database.matches()) {
-            throw wrong(index, "names no database", "NAME = KEY=VALUE ..., a [section], or a comment after ;");
+            throw wrong(index, "does not define a database", "NAME = KEY=VALUE ..., a [section], or a comment that starts with ;");
         }
         StringBuilder line =
                 new StringBuilder(database.group(1) + " = host=" + primary.host() + " port=" + primary.port());
@@ -73,7 +76,8 @@ final class DatabasesText {
             if (!pair.group(1).equals("host") && !pair.group(1).equals("port")) {
                 line.append(' ').append(pair.group(1)).append('=').append(pair.group(2));
             } else if (pair.group(2).contains("=")) {
-                // What looks like a blank before the next key is none: that key would be lost with this value.
+                // The separator before the next key is not a real space, so that key would be dropped together with
+                // this value.
                 break;
             }
             end = pair.end();
@@ -81,14 +85,13 @@ final class DatabasesText {
         if (end < database.group(2).length()) {
             throw wrong(
                     index,
-                    "of database " + database.group(1) + " is not understood from character "
-                            + (database.start(2) + end + 1) + " on",
-                    "KEY=VALUE or KEY='VALUE', with blanks between them and no comment behind");
+                    "(database " + database.group(1) + ") has a syntax error at character " + (database.start(2) + end + 1),
+                    "KEY=VALUE or KEY='VALUE' pairs separated by spaces, without a trailing comment");
         }
         return line.toString();
     }
 
     private static IOException wrong(int index, String what, String allowed) {
-        return new IOException("line " + (index + 1) + " " + what + ": allowed is " + allowed);
+        return new IOException("line " + (index + 1) + " " + what + ": expected " + allowed);
     }
 }

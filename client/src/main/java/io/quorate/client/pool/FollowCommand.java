@@ -20,17 +20,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A service for the host of a pool of connections. */
+/** Runs as a service on the host of a connection pool, and keeps the pool pointed at the primary. */
 @Command(
         name = "follow",
         sortOptions = false,
         description = {
-            "Keeps a PgBouncer pointed at the primary, and has its clients wait during a switchover.",
-            "Runs until it is ended, on PgBouncer's host and as its user, with the access of an operator."
+            "Keep PgBouncer pointed at the primary, and pause its clients during a switchover.",
+            "Run this on the PgBouncer host as the PgBouncer user, with an operator's client certificate. It runs until it is stopped."
         },
         footer = "  clusterctl follow --pgbouncer")
 public final class FollowCommand implements Callable<Integer> {
-    /** Agents take no more. */
+    /** The longest drain time that agents accept. */
     private static final Duration LONGEST_DRAIN = Duration.ofSeconds(10);
 
     private static final Duration LONGEST_END = Duration.ofSeconds(5);
@@ -40,35 +40,34 @@ public final class FollowCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--pgbouncer", required = true, description = "The pool is a PgBouncer.")
-    @SuppressWarnings("UnusedVariable") // The only kind there is; picocli demands it.
+    @Option(names = "--pgbouncer", required = true, description = "Control a PgBouncer pool.")
+    @SuppressWarnings("UnusedVariable") // PgBouncer is the only supported pool, so the value is not read; picocli enforces the option.
     private boolean isPgBouncer;
 
     @Option(
             names = "--file",
             paramLabel = "FILE",
-            description = "The databases that follow; pgbouncer.ini has to include it. It is made if it is missing."
-                    + " Standard: /var/lib/quorate-pgbouncer/databases.ini.")
+            description = "File with the databases that follow the primary. pgbouncer.ini must include it. It is created if it is missing." + " Default: /var/lib/quorate-pgbouncer/databases.ini.")
     private Path file = Path.of("/var/lib/quorate-pgbouncer/databases.ini");
 
     @Option(
             names = "--socket",
             paramLabel = "FILE",
-            description = "PgBouncer's own socket. Standard: /run/postgresql/.s.PGSQL.6432.")
+            description = "Unix socket of PgBouncer. Default: /run/postgresql/.s.PGSQL.6432.")
     private Path socket = Path.of("/run/postgresql/.s.PGSQL.6432");
 
     @Option(
             names = "--drain",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "How long a switchover waits for the pool's transactions, at most 10s. Standard: 5s.")
+            description = "How long a switchover waits for the pool's transactions to finish, at most 10s. Default: 5s.")
     private Duration drain = Duration.ofSeconds(5);
 
     @Option(
             names = "--max-pause",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "The pool is resumed after this, whatever became of the switchover. Standard: 30s.")
+            description = "Resume the pool after this time, even if the switchover has not finished. Default: 30s.")
     private Duration maxPause = Duration.ofSeconds(30);
 
     public FollowCommand(Invocation invocation) {
@@ -89,7 +88,10 @@ public final class FollowCommand implements Callable<Integer> {
         }
     }
 
-    /** The process ends when the pool has been resumed. */
+    /**
+     * Runs the pool controller until the process receives a signal. The shutdown hook delays the exit until the pool
+     * has been resumed.
+     */
     private static Optional<String> runUntilSignal(Follower follower, PrimaryWatch agents) throws InterruptedException {
         AtomicBoolean isToEnd = new AtomicBoolean();
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -108,20 +110,19 @@ public final class FollowCommand implements Callable<Integer> {
 
     private Follower.Limits checkedLimits() {
         if (drain.compareTo(LONGEST_DRAIN) > 0) {
-            throw wrong("--drain is " + drain.toMillis() + "ms, expected at most " + LONGEST_DRAIN.toSeconds() + "s");
+            throw wrong("invalid value \"" + drain.toMillis() + "ms\" for --drain: expected at most " + LONGEST_DRAIN.toSeconds() + "s");
         }
         if (maxPause.compareTo(drain) <= 0) {
-            throw wrong("--max-pause is " + maxPause.toMillis() + "ms, expected more than --drain, which is "
-                    + drain.toMillis() + "ms");
+            throw wrong("invalid value \"" + maxPause.toMillis() + "ms\" for --max-pause: expected more than --drain, which is " + drain.toMillis() + "ms");
         }
         return new Follower.Limits(drain, maxPause);
     }
 
-    /** One that is missing may come: PgBouncer may start later. */
+    /** Validates the socket path. A missing socket is accepted, because PgBouncer may start later. */
     private Path checkedSocket() {
         if (Files.isDirectory(socket) || Files.isRegularFile(socket)) {
             throw wrong(
-                    "--socket is '" + socket + "', expected a socket: .s.PGSQL.PORT in PgBouncer's unix_socket_dir");
+                    "invalid value \"" + socket + "\" for --socket: expected the socket .s.PGSQL.PORT in PgBouncer's unix_socket_dir");
         }
         return socket;
     }

@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Hears the agents, steers one PgBouncer, and tells the agents when it is paused; all on the thread of its caller. */
+/**
+ * Receives updates from the agents, controls one PgBouncer accordingly, and reports to the agents when it is paused.
+ * Everything runs on the calling thread.
+ */
 public final class Follower {
     private static final Duration TURN = Duration.ofMillis(250);
 
@@ -19,8 +22,10 @@ public final class Follower {
     private final Consumer<String> say;
 
     /**
-     * @param name of this host, for people
-     * @param say gets a line for each thing that happens; a quiet cluster has none
+     * Creates a follower for one PgBouncer.
+     *
+     * @param name the name of this host, for messages
+     * @param say receives one log line for each event; nothing is logged while the cluster is unchanged
      */
     public Follower(String name, Path socket, DatabasesFile file, Limits limits, Consumer<String> say) {
         this.self = PoolReport.newBuilder()
@@ -32,15 +37,17 @@ public final class Follower {
     }
 
     /**
-     * @param drain how long a switchover waits for the pool's transactions
-     * @param pause how long the pool's clients wait, whatever becomes of the switchover
+     * The time limits for a switchover.
+     *
+     * @param drain how long a switchover waits for the pool's transactions to finish
+     * @param pause the longest time that the pool stays paused, even if the switchover has not finished
      */
     public record Limits(Duration drain, Duration pause) {}
 
     /**
-     * Follows until it is told to end, or is refused by PgBouncer or by every agent. However it ends, the pool is resumed.
+     * Runs until it is asked to stop, or until PgBouncer or every agent refuses it. The pool is resumed in every case.
      *
-     * @return the refusal; empty when it was told to end
+     * @return the reason for the refusal; empty if it was asked to stop
      */
     public Optional<String> run(PrimaryWatch agents, BooleanSupplier isToEnd) throws InterruptedException {
         try {
@@ -62,7 +69,7 @@ public final class Follower {
         try {
             steering.letGo();
         } catch (IOException e) {
-            say.accept("could not resume, its guard tries again: " + e.getMessage());
+            say.accept("could not resume PgBouncer; the resume guard will try again: " + e.getMessage());
         }
     }
 }

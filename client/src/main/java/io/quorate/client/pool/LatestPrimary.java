@@ -7,11 +7,15 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Which of all that agents have said counts. It stays while nobody knows a primary. It goes back to an earlier epoch only where the
- * cluster was founded anew: then a primary speaks for itself, and nobody has spoken of the later epoch for a while. For one thread.
+ * Tracks the current primary from the updates of all agents. The last known primary is kept while no agent knows one.
+ * An earlier epoch is accepted only if the cluster was created again, which is assumed when a primary reports itself
+ * and no agent has mentioned the later epoch for a while. Not thread-safe.
  */
 final class LatestPrimary {
-    /** Agents repeat their news every second, and no lease outlasts the next grant by as much. */
+    /**
+     * The time after which an epoch that no agent mentions is considered obsolete. Agents repeat their updates every
+     * second, and no lease outlasts the next grant by this long.
+     */
     private static final Duration FORGOTTEN = Duration.ofSeconds(15);
 
     private final LongSupplier nanoTime;
@@ -36,12 +40,15 @@ final class LatestPrimary {
         }
     }
 
-    /** Empty until one has been heard of. */
+    /** Returns the current primary, or empty if none has been reported yet. */
     Optional<WritableNode> get() {
         return latest.hasPrimary() ? Optional.of(latest.getPrimary()) : Optional.empty();
     }
 
-    /** Within an epoch only the primary's own agent knows whether its server is about to stop. */
+    /**
+     * Returns true if the update is newer than the current one. Within an epoch, only the primary's own agent knows
+     * whether its server is about to stop.
+     */
     private boolean isLater(PrimaryNews news) {
         long epoch = news.getPrimary().getEpoch();
         if (epoch != latest.getPrimary().getEpoch()) {

@@ -13,21 +13,26 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * A real PgBouncer, by its console and a file that it includes. Each step has a session of its own, so a restart of PgBouncer breaks nothing.
+ * Controls a PgBouncer through its admin console and an included configuration file. Each step opens its own session,
+ * so a restart of PgBouncer does no harm.
  *
- * <p>It is paused as a whole. A database that is paused alone goes on opening connections (for {@code min_pool_size}, and for the first client
- * after a change), the pause ends them, and PgBouncer then turns clients away as after a login that failed.
+ * <p>PgBouncer is paused as a whole. A database that is paused individually keeps opening server connections (for
+ * {@code min_pool_size}, and for the first client after a change). The pause closes them, and PgBouncer then rejects
+ * clients as it does after a failed login.
  */
 final class PgBouncer implements Pool {
     private static final String RESUME = "RESUME";
     private static final Duration LOOK = Duration.ofMillis(2);
     private static final Duration FOR_LOGINS = Duration.ofMillis(500);
-    /** A server that lives has ended its sessions long before; a transaction that reads on a standby may still end. */
+    /**
+     * How long to wait for connections to the previous primary to close. A running server has terminated its sessions
+     * long before, but a read transaction on a standby may still finish.
+     */
     private static final Duration FOR_FORMER = Duration.ofMillis(500);
 
     private static final Duration GUARDS_DELAY = Duration.ofSeconds(2);
     private static final Duration FOR_KILL = Duration.ofSeconds(10);
-    /** Each failed RELOAD writes several lines to PgBouncer's log. */
+    /** The delay between failed reloads, each of which writes several lines to PgBouncer's log. */
     private static final Duration BETWEEN_FAILED_RELOADS = Duration.ofSeconds(5);
 
     private final Path socket;
@@ -37,7 +42,7 @@ final class PgBouncer implements Pool {
     private Optional<Endpoint> loaded = Optional.empty();
     private Optional<FailedReload> failedReload = Optional.empty();
     private Optional<Console> pausing = Optional.empty();
-    /** There while a pause may be ours. */
+    /** The resume guard, which is present while this process may have paused PgBouncer. */
     private Optional<ResumeGuard> guard = Optional.empty();
 
     private record FailedReload(String message, long atNanos) {}
@@ -51,15 +56,14 @@ final class PgBouncer implements Pool {
     @Override
     public void takeOver() throws IOException {
         if (resume(socket, RESUME)) {
-            say.accept("PgBouncer was paused: resumed");
+            say.accept("resumed PgBouncer, which was still paused");
         }
         try (Console console = Console.open(socket)) {
             console.run("SHOW CONFIG").stream()
                     .filter(row -> "server_login_retry".equals(row.get("key")))
                     .map(row -> row.getOrDefault("value", ""))
                     .filter(seconds -> !seconds.matches("0(\\..*)?|1(\\.0*)?"))
-                    .forEach(seconds -> say.accept("PgBouncer's server_login_retry is " + seconds
-                            + ": after a failover it turns clients away for so many seconds; 0.2 is better"));
+                    .forEach(seconds -> say.accept("PgBouncer's server_login_retry is " + seconds + ": it rejects clients for that many seconds after a failover; 0.2 is recommended"));
         }
     }
 
@@ -85,9 +89,7 @@ final class PgBouncer implements Pool {
             String error = failedReload.get().message();
             if (databases.stream().noneMatch(database -> leadsTo(database, primary))) {
                 throw new IOException(
-                        "PgBouncer could not reload its configuration, and no database points to the primary at "
-                                + primary.host() + ":" + primary.port() + " (" + error
-                                + "). Correct the error that PgBouncer's log names; the reload is retried");
+                        "PgBouncer could not reload its configuration, and no database points to the primary at " + primary.host() + ":" + primary.port() + " (" + error + "). Correct the error shown in PgBouncer's log; the reload will be retried");
             }
             say.accept("PgBouncer points to the primary, but reported an error while reloading: " + error);
         }
@@ -97,7 +99,10 @@ final class PgBouncer implements Pool {
         return true;
     }
 
-    /** From version 1.25 on RELOAD reports an error, also when it has read the databases and only the TLS files are unusable. */
+    /**
+     * Runs RELOAD and returns the error, if any. Since version 1.25, RELOAD reports an error even if it has loaded the
+     * databases and only the TLS files are unusable.
+     */
     private Optional<FailedReload> reload() throws IOException {
         try (Console console = Console.open(socket)) {
             try {
@@ -109,16 +114,17 @@ final class PgBouncer implements Pool {
         }
     }
 
-    /** Before version 1.25 RELOAD does not report whether it has read the file. */
+    /**
+     * Warns once about each database that does not point to the primary. Before version 1.25, RELOAD does not report
+     * whether it has loaded the file.
+     */
     private void tellOfOthers(List<Map<String, String>> databases, Endpoint primary) {
         for (Map<String, String> database : databases) {
             String name = database.getOrDefault("name", "");
             if (leadsTo(database, primary)) {
                 toldOf.remove(name);
             } else if (!name.equals("pgbouncer") && toldOf.add(name)) {
-                say.accept("PgBouncer's database " + name + " leads to " + database.get("host") + ":"
-                        + database.get("port") + ", and does not follow: it has to stand in " + file.path()
-                        + " only, and pgbouncer.ini has to %include that");
+                say.accept("PgBouncer database " + name + " points to " + database.get("host") + ":" + database.get("port") + " and does not follow the primary: define it only in " + file.path() + ", and %include that file in pgbouncer.ini");
             }
         }
     }
@@ -128,7 +134,10 @@ final class PgBouncer implements Pool {
                 && String.valueOf(primary.port()).equals(database.get("port"));
     }
 
-    /** A lost host ends no connection: its transactions would keep their places in the pool for many minutes. */
+    /**
+     * Kills the connections that still lead to the previous primary. A failed host closes no connections, so its
+     * transactions would occupy the pool for many minutes.
+     */
     @Override
     public void endFormerConnections(Endpoint primary) throws IOException, InterruptedException {
         try (Console console = Console.open(socket)) {
@@ -154,7 +163,10 @@ final class PgBouncer implements Pool {
                 .collect(Collectors.toSet());
     }
 
-    /** Version 1.18 cannot end one connection alone. KILL leaves the database paused. */
+    /**
+     * Kills all connections of the database, because PgBouncer 1.18 cannot kill a single connection. KILL leaves the
+     * database paused, so it is resumed afterwards.
+     */
     private void kill(Console console, String database) throws IOException {
         String name = " \"" + database.replace("\"", "\"\"") + "\"";
         ResumeGuard ofKill = ResumeGuard.start(socket, RESUME + name, FOR_KILL);
@@ -166,7 +178,7 @@ final class PgBouncer implements Pool {
             throw e;
         }
         ofKill.dismiss();
-        say.accept("ended all connections of database " + database + ": some hung on the former primary");
+        say.accept("killed all connections of database " + database + " because some were stuck on the previous primary");
     }
 
     @Override
@@ -174,7 +186,7 @@ final class PgBouncer implements Pool {
         Console console = Console.open(socket);
         pausing = Optional.of(console);
         guard = Optional.of(ResumeGuard.start(socket, RESUME, limit.plus(GUARDS_DELAY)));
-        // A login that the pause ends counts as one that failed.
+        // Wait for logins in progress, because PgBouncer treats a login that the pause interrupts as a failed one.
         long end = System.nanoTime() + FOR_LOGINS.toNanos();
         while (isLoggingIn(console) && end - System.nanoTime() > 0) {
             Thread.sleep(LOOK.toMillis());
@@ -191,9 +203,9 @@ final class PgBouncer implements Pool {
         try {
             return pausing.orElseThrow().hasAnswered(patience);
         } catch (ConsoleRefusal e) {
-            // Somebody else has paused it, and is the one to resume.
+            // Another process has paused PgBouncer, and is responsible for resuming it.
             dismissGuard();
-            throw new IOException("PgBouncer takes no PAUSE: " + e.getMessage(), e);
+            throw new IOException("PgBouncer rejected PAUSE: " + e.getMessage(), e);
         }
     }
 
@@ -215,7 +227,7 @@ final class PgBouncer implements Pool {
         guard = Optional.empty();
     }
 
-    /** @return whether there was a pause */
+    /** Runs the given RESUME command. Returns false if PgBouncer was not paused. */
     static boolean resume(Path socket, String command) throws IOException {
         try (Console console = Console.open(socket)) {
             console.run(command);

@@ -4,32 +4,41 @@ import io.quorate.client.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
 
-/** A pool of connections, as a {@link Follower} needs it. Every call ends within seconds; a failure has words for people, and may be tried again. */
+/**
+ * The operations that a {@link Follower} needs from a connection pool. Every call returns within seconds. A failure has
+ * a message for the user, and the call may be retried.
+ */
 interface Pool {
 
     /**
-     * Ends a pause that an earlier follower may have left.
+     * Ends a pause that an earlier follower may have left in place.
      *
-     * @throws ConsoleRefusal if this process will never get in
+     * @throws ConsoleRefusal if the pool permanently rejects this process
      */
     void takeOver() throws IOException;
 
-    /** New connections go there from now on; true when they did not before. Cheap when nothing has to change. */
+    /**
+     * Directs new connections to the given primary. Returns true if they went elsewhere before. This is cheap if
+     * nothing has to change.
+     */
     boolean pointAt(Endpoint primary) throws IOException;
 
-    /** Ends what still hangs on a former primary. Not during a pause. */
+    /** Closes the connections that are still stuck on a previous primary. Must not be called during a pause. */
     void endFormerConnections(Endpoint primary) throws IOException, InterruptedException;
 
     /**
-     * No transaction begins from now on. Whether it fails or not, {@link #resume} has to follow.
+     * Pauses the pool, so that no new transaction starts. The caller must call {@link #resume} afterwards, even if this
+     * method fails.
      *
-     * @param limit after which the pause ends by itself, also where this process has died or hangs
+     * @param limit the time after which the pause ends automatically, even if this process has died or hangs
      */
     void pause(Duration limit) throws IOException, InterruptedException;
 
-    /** Whether the last transaction from before the pause has ended, after waiting so long for it. */
+    /**
+     * Waits up to the given time for the transactions from before the pause to finish, and returns true if they have.
+     */
     boolean isDrained(Duration patience) throws IOException;
 
-    /** Ends the pause, if there is one of ours. */
+    /** Resumes the pool if this process has paused it. */
     void resume() throws IOException;
 }

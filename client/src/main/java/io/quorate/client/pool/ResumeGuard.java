@@ -14,11 +14,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A shell that stands beside each pause, because PgBouncer stays paused when whoever paused it has gone. Unless it is dismissed, it resumes:
- * at once when this process dies, and at its deadline when this process hangs.
+ * A shell process that accompanies each pause, because PgBouncer stays paused when the client that paused it has gone.
+ * Unless it is dismissed, the guard resumes PgBouncer: immediately if this process dies, and at its deadline if this
+ * process hangs.
  */
 final class ResumeGuard {
-    /** A service manager tells all processes of a service to end, and then this one is needed. */
+    /**
+     * The script ignores termination signals. A service manager sends them to all processes of a service, which is
+     * exactly when the guard is needed.
+     */
     private static final String SCRIPT = """
             trap '' HUP INT TERM
             echo
@@ -34,7 +38,11 @@ final class ResumeGuard {
         this.shell = shell;
     }
 
-    /** @param command of the console that ends the pause */
+    /**
+     * Starts a guard.
+     *
+     * @param command the admin console command that ends the pause
+     */
     static ResumeGuard start(Path socket, String command, Duration deadline) throws IOException {
         List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "clusterctl-resume-guard"));
         words.add(String.valueOf(deadline.toSeconds()));
@@ -45,17 +53,20 @@ final class ResumeGuard {
         Process shell = new ProcessBuilder(words)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        // Until it has spoken, such a signal would end it too.
+        // Wait for the shell's first output. Until then, it does not ignore termination signals yet.
         try (InputStream said = shell.getInputStream()) {
             if (said.read() < 0) {
                 shell.getOutputStream().close();
-                throw new IOException("the shell that would resume PgBouncer has ended at its start");
+                throw new IOException("the shell process that would resume PgBouncer exited during startup");
             }
         }
         return new ResumeGuard(shell);
     }
 
-    /** The jars of one directory by a pattern: an upgrade gives them other names while this process goes on. */
+    /**
+     * Replaces a class path of jars in one directory with a wildcard, because an upgrade can rename the jars while this
+     * process is running.
+     */
     static String classPath(String own) {
         Set<String> directories = Stream.of(own.split(":", -1))
                 .map(entry -> entry.endsWith(".jar") ? entry.substring(0, entry.lastIndexOf('/') + 1) : "")
@@ -69,17 +80,17 @@ final class ResumeGuard {
         return shell.pid();
     }
 
-    /** The pause is over. */
+    /** Makes the guard exit without resuming, because the pause has ended. */
     void dismiss() {
         try (OutputStream orders = shell.getOutputStream()) {
             orders.write("dismissed\n".getBytes(UTF_8));
         } catch (IOException gone) {
-            // It has acted already, or is about to: that must not meet the next pause.
+            // The guard has already acted or is about to. Kill it, so that it cannot end the next pause.
             shell.destroyForcibly();
         }
     }
 
-    /** The pause could not be ended from here: the guard tries now. */
+    /** Makes the guard resume PgBouncer now, because this process could not do so. */
     void letAct() throws IOException {
         shell.getOutputStream().close();
     }

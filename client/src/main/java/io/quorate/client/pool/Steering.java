@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Brings a pool to what the latest news ask for, step by step. What fails is told once, and tried again by the next step. For one thread. */
+/**
+ * Brings a pool, step by step, into the state that the latest update from the agents requires. A failure is logged once
+ * and retried in the next step. Not thread-safe.
+ */
 final class Steering {
     private static final Duration FOR_DRAIN = Duration.ofMillis(20);
 
@@ -18,12 +21,12 @@ final class Steering {
     private final LongSupplier nanoTime;
     private final Consumer<String> say;
     private boolean isTakenOver;
-    /** Where the pool leads; empty before the first time. */
+    /** The address that the pool points to; empty until it has been set for the first time. */
     private String address = "";
 
     private boolean mayHaveFormerConnections;
     private Optional<Pause> pause = Optional.empty();
-    /** The switchover whose pause has lasted too long: there is no second one for it. */
+    /** The ID of the switchover whose pause exceeded the limit. The pool is not paused again for that switchover. */
     private long givenUp;
 
     private String failure = "";
@@ -36,18 +39,22 @@ final class Steering {
         this.say = say;
     }
 
-    /** What the agents are to know: which switchover need not wait any longer. */
+    /** Returns the report for the agents, which names the switchover that no longer has to wait for this pool. */
     PoolReport answer() {
         return answer;
     }
 
-    /** The next step waits for the pool, and should come at once. */
+    /** Returns true if the pool is paused but not drained yet, in which case the next step should run immediately. */
     boolean isDraining() {
         return pause.filter(held -> held.switchover() != answer.getAnswersSwitchover())
                 .isPresent();
     }
 
-    /** @throws ConsoleRefusal if the pool has never let this process in, and says that it will not */
+    /**
+     * Performs one reconciliation step.
+     *
+     * @throws ConsoleRefusal if the pool refuses this process and has never accepted it
+     */
     void step(Optional<WritableNode> primary) throws ConsoleRefusal, InterruptedException {
         long asked = primary.map(WritableNode::getPauseForSwitchover).orElse(0L);
         try {
@@ -59,7 +66,7 @@ final class Steering {
                 steer(primary.get(), asked);
             }
             if (!failure.isEmpty()) {
-                say.accept("PgBouncer can be steered again");
+                say.accept("PgBouncer can be controlled again");
             }
             failure = "";
         } catch (IOException e) {
@@ -71,7 +78,7 @@ final class Steering {
     }
 
     private void takeOver(Optional<WritableNode> primary) throws IOException {
-        // PgBouncer does not start without its file.
+        // Write the databases file first, because PgBouncer does not start without it.
         Optional<IOException> notPointed = primary.flatMap(this::tryToPoint);
         try {
             pool.takeOver();
@@ -96,7 +103,8 @@ final class Steering {
 
     private void steer(WritableNode primary, long asked) throws IOException, InterruptedException {
         boolean isPauseOver = pause.filter(held -> held.switchover() != asked).isPresent();
-        // A mistake in the file keeps nobody waiting where the pool leads to the primary already.
+        // If the pool already points to the primary, resume first, so that an error in the file does not keep clients
+        // waiting.
         if (isPauseOver && address.equals(primary.getPostgresAddress())) {
             resume();
         }
@@ -121,11 +129,10 @@ final class Steering {
 
     private void point(WritableNode primary) throws IOException {
         if (pool.pointAt(Endpoint.parse(primary.getPostgresAddress()))) {
-            // Where the pool led before this follower began may be another name of the same server.
+            // Ignore the address from before this follower started, because it may be another name of the same server.
             mayHaveFormerConnections |= !address.isEmpty() && !address.equals(primary.getPostgresAddress());
             address = primary.getPostgresAddress();
-            say.accept("PgBouncer leads to " + primary.getNode() + " at " + primary.getPostgresAddress() + ", epoch "
-                    + primary.getEpoch());
+            say.accept("PgBouncer now points to " + primary.getNode() + " at " + primary.getPostgresAddress() + ", epoch " + primary.getEpoch());
         }
     }
 
@@ -136,27 +143,30 @@ final class Steering {
         }
         if (isDraining() && pool.isDrained(FOR_DRAIN)) {
             answer = PoolReport.newBuilder().setAnswersSwitchover(switchover).build();
-            say.accept("paused for switchover " + switchover);
+            say.accept("paused PgBouncer for switchover " + switchover);
         }
     }
 
     private void endLongPause() throws IOException {
         if (pause.isPresent() && lasted(pause.get()).compareTo(longestPause) >= 0) {
             givenUp = pause.get().switchover();
-            String why = "its pause has ended after " + longestPause.toMillis() + " ms";
+            String why = "the pause timed out after " + longestPause.toMillis() + " ms";
             answer = trouble(givenUp, why);
             resume();
-            say.accept("switchover " + givenUp + " has not brought a primary in time: the pool waits no longer");
+            say.accept("switchover " + givenUp + " did not produce a primary in time: the pool is no longer paused");
         }
     }
 
     private void resume() throws IOException {
         pool.resume();
-        pause.ifPresent(held -> say.accept("resumed after " + lasted(held).toMillis() + " ms"));
+        pause.ifPresent(held -> say.accept("resumed PgBouncer after " + lasted(held).toMillis() + " ms"));
         pause = Optional.empty();
     }
 
-    /** A switchover does not wait for a pool that cannot be paused. One that has been stays so. */
+    /**
+     * Logs a failure and reports it to the agents, so that a switchover does not wait for a pool that cannot be paused.
+     * A pool that is already paused stays paused.
+     */
     private void fail(String why, long asked) {
         if (!why.equals(failure)) {
             say.accept(why);
@@ -167,12 +177,12 @@ final class Steering {
         }
     }
 
-    /** When the follower ends. */
+    /** Resumes the pool when the follower exits. */
     void letGo() throws IOException {
         resume();
     }
 
-    /** The step before has failed: the next one should not come at once. */
+    /** Returns true if the previous step failed, in which case the next one should be delayed. */
     boolean isFailing() {
         return !failure.isEmpty();
     }

@@ -1,7 +1,9 @@
 /**
- * Keeps a PgBouncer pointed at the primary, and paused while that moves: {@code clusterctl follow}.
+ * Implements {@code clusterctl follow}, which keeps a PgBouncer pointed at the primary and pauses it during a
+ * switchover.
  *
- * <p>Start with {@link io.quorate.client.pool.Follower}, which says what is to be; {@link io.quorate.client.pool.PgBouncer} does it.
+ * <p>Start with {@link io.quorate.client.pool.Follower}, which determines the desired state;
+ * {@link io.quorate.client.pool.PgBouncer} applies it.
  */
 @NullMarked
 package io.quorate.client.pool;

@@ -13,13 +13,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Makes a node the primary without the old one's consent. */
+/** Promotes a node without the cooperation of the old primary. */
 @Command(
         name = "failover",
         sortOptions = false,
         description = {
-            "Makes a node the primary without the old one's consent.",
-            "Writes that the node has not received are lost. While the primary works, use 'switchover'."
+            "Promote a node without the cooperation of the current primary.",
+            "Writes that the node has not received are lost. If the primary is working, use 'switchover' instead."
         },
         footer = {"  clusterctl failover --to n2 --dry-run", "  clusterctl failover --to n2"})
 public final class FailoverCommand implements Callable<Integer> {
@@ -33,7 +33,7 @@ public final class FailoverCommand implements Callable<Integer> {
             paramLabel = "NODE",
             required = true,
             converter = NodeNameConverter.class,
-            description = "The new primary.")
+            description = "Node to promote.")
     private String target = "";
 
     @Mixin
@@ -52,7 +52,7 @@ public final class FailoverCommand implements Callable<Integer> {
                 .build();
         try (ClusterClient client = invocation.connect()) {
             if (!steps.isDryRun()) {
-                invocation.progress("Unreplicated writes may be lost: those that " + target + " has not received.");
+                invocation.progress("Writes that " + target + " has not received may be lost.");
             }
             Steps run = new Steps(invocation, client, new SwitchoverText("failover", steps.isDryRun()));
             return run.confirmed(spec.commandLine(), steps, this::question)
@@ -62,7 +62,6 @@ public final class FailoverCommand implements Callable<Integer> {
     }
 
     private String question(String cluster, String primary) {
-        return "Make " + target + " the primary of cluster " + cluster + " in place of " + primary
-                + ", without its consent?";
+        return "Force a failover to " + target + " in cluster " + cluster + ", replacing " + primary + "?";
     }
 }

@@ -9,13 +9,13 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Turns automatic actions off. */
+/** Pauses the cluster, which disables automatic actions. */
 @Command(
         name = "pause",
         sortOptions = false,
         description = {
-            "Turns automatic actions off, for work on agents or hosts.",
-            "No node is promoted while it lasts, also when the primary is lost."
+            "Disable automatic actions such as failover, for maintenance of agents or hosts.",
+            "While the cluster is paused, no node is promoted, even if the primary fails."
         },
         footer = "  clusterctl pause")
 public final class PauseCommand implements Callable<Integer> {

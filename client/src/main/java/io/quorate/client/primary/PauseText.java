@@ -4,21 +4,21 @@ import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Words;
 import io.quorate.proto.v1.PauseState;
 
-/** What {@code clusterctl pause} and {@code resume} came to. */
+/** Formats the results of {@code clusterctl pause} and {@code resume}. */
 public final class PauseText {
     private PauseText() {}
 
-    /** One line ended by a line feed. */
+    /** Returns the pause state as one line that ends with a line feed. */
     public static String line(PauseState pause) {
         return switch (pause.getKind()) {
             case KIND_PAUSED -> "paused: no automatic failover until 'clusterctl resume'\n";
-            case KIND_RESUMING -> "resuming: automatic actions are off until the lease's holder has renewed it\n";
+            case KIND_RESUMING -> "resuming: automatic actions are off until the lease holder has renewed its lease\n";
             case KIND_RUNNING -> "running: automatic failover is on\n";
-            case KIND_UNSPECIFIED, UNRECOGNIZED -> "the agent did not tell whether the cluster is paused\n";
+            case KIND_UNSPECIFIED, UNRECOGNIZED -> "the agent did not report whether the cluster is paused\n";
         };
     }
 
-    /** One JSON object. */
+    /** Returns the pause state as a JSON object. */
     public static String json(PauseState pause) {
         return JsonText.of(json -> json.object(fields -> {
             fields.flag("paused", Words.isPaused(pause));

@@ -13,13 +13,15 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Turns automatic actions on, and waits until they are: the lease's holder has to take part. */
+/**
+ * Enables automatic actions again, and waits until they are in effect, which requires a renewal by the lease holder.
+ */
 @Command(
         name = "resume",
         sortOptions = false,
         description = {
-            "Turns automatic actions on again.",
-            "They are on once the lease's holder has renewed it; until then the cluster is 'resuming' (exit code 4)."
+            "Enable automatic actions such as failover again.",
+            "They take effect once the lease holder has renewed its lease. Until then, the cluster is 'resuming' (exit code 4)."
         },
         footer = "  clusterctl resume")
 public final class ResumeCommand implements Callable<Integer> {
@@ -47,7 +49,7 @@ public final class ResumeCommand implements Callable<Integer> {
         return pause.getKind() == PauseState.Kind.KIND_RUNNING ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
     }
 
-    /** The state once it is no longer resuming, or at the deadline. */
+    /** Polls until the cluster is no longer resuming or the time is up, and returns the last pause state. */
     private PauseState settled(ClusterClient client, PauseState recorded, Timeouts patience) {
         PauseState pause = recorded;
         while (pause.getKind() == PauseState.Kind.KIND_RESUMING && patience.rest()) {

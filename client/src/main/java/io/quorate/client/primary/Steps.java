@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** What switchover and failover have in common: the question before, the phases while they run, the result. */
+/** Runs the steps that switchover and failover share: the confirmation prompt, the progress output and the result. */
 final class Steps {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
@@ -31,17 +31,17 @@ final class Steps {
         this.text = text;
     }
 
-    /** The command itself, once it may be sent. */
+    /** Sends the request after it has been confirmed. */
     interface Command {
         Outcome<SwitchoverProgress> run(Consumer<SwitchoverProgress> phases, Duration timeout);
     }
 
     /**
-     * Asks the person at the terminal, unless that was answered by an option.
+     * Prompts the user for confirmation, unless an option makes that unnecessary.
      *
-     * @param question makes it of the cluster's and the primary's name
-     * @return empty to go on, else how to end
-     * @throws ParameterException if nobody can be asked
+     * @param question builds the prompt from the names of the cluster and the primary
+     * @return empty to proceed, or else the exit code
+     * @throws ParameterException if a prompt is needed but there is no terminal
      */
     Optional<ExitCode> confirmed(CommandLine command, StepOptions options, BinaryOperator<String> question) {
         if (!Confirmation.isNeeded(invocation, command, options)) {
@@ -71,7 +71,7 @@ final class Steps {
         });
     }
 
-    /** The last report is the result and goes to stdout. */
+    /** Prints one progress report to stderr. The final report is skipped, because it goes to stdout as the result. */
     private void tell(SwitchoverProgress progress) {
         if (!progress.getFinished()) {
             invocation.progress(SwitchoverText.phase(progress));

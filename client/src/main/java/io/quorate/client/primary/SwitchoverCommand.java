@@ -13,13 +13,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Moves the primary to another node with the old one's consent. */
+/** Moves the primary role to another node, with the cooperation of the old primary. */
 @Command(
         name = "switchover",
         sortOptions = false,
         description = {
-            "Makes another node the primary, without losing a write.",
-            "When a step fails before the old primary has given up its lease, it stays the primary."
+            "Make another node the primary without losing any writes.",
+            "If a step fails before the old primary has released its lease, it remains the primary."
         },
         footer = {"  clusterctl switchover", "  clusterctl switchover --to n2 --yes"})
 public final class SwitchoverCommand implements Callable<Integer> {
@@ -32,7 +32,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "NODE",
             converter = NodeNameConverter.class,
-            description = "The new primary. Standard: the best standby.")
+            description = "Node to promote. Default: the best standby.")
     private String target = "";
 
     @Mixin

@@ -7,24 +7,28 @@ import io.quorate.common.Durations;
 import io.quorate.common.LegacyText;
 import io.quorate.proto.v1.SwitchoverProgress;
 
-/** What a switchover or failover says while it runs, and what came of it. */
+/** Formats the progress and the result of a switchover or failover. */
 public final class SwitchoverText {
 
     private final String command;
     private final boolean isDryRun;
 
-    /** @param command {@code switchover} or {@code failover} */
+    /**
+     * Creates a formatter for one command.
+     *
+     * @param command {@code switchover} or {@code failover}
+     */
     public SwitchoverText(String command, boolean isDryRun) {
         this.command = command;
         this.isDryRun = isDryRun;
     }
 
-    /** One line without a line feed: time since the start, phase, detail. */
+    /** Returns one progress line without a line feed, with the elapsed time, the phase and the detail. */
     public static String phase(SwitchoverProgress progress) {
         return ProgressLine.of(progress.getElapsedMs(), progress.getPhase(), progress.getDetail());
     }
 
-    /** One line ended by a line feed. */
+    /** Returns the result as one line that ends with a line feed. */
     public String result(SwitchoverProgress last) {
         return sentence(last) + "\n";
     }
@@ -45,13 +49,13 @@ public final class SwitchoverText {
                             : "")
                     + (last.getMissingCount() == 0
                             ? ""
-                            : "; still missing: " + String.join("; ", last.getMissingList()));
+                            : "; still pending: " + String.join("; ", last.getMissingList()));
         }
         String primary = last.getPrimary().isEmpty() ? "" : "; " + last.getPrimary() + " is primary";
         return command + " failed" + after + detail + primary;
     }
 
-    /** One JSON object. */
+    /** Returns the result as a JSON object. */
     public String json(SwitchoverProgress last) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("command", command);

@@ -7,20 +7,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 
-/** Which survivors have taken an order of recovery, and what to say of the others. */
+/** Summarizes which survivors have accepted a recovery order, with a message for each survivor. */
 public final class OrderTally {
     private final List<String> taken = new ArrayList<>();
     private final List<String> others = new ArrayList<>();
     private final List<String> sentences = new ArrayList<>();
     private ExitCode end = ExitCode.OK;
 
-    /** @param outcomes by name */
+    /**
+     * Evaluates the outcomes.
+     *
+     * @param outcomes the outcome on each survivor, by name
+     */
     <T> OrderTally(SortedMap<String, Outcome<T>> outcomes) {
         for (Map.Entry<String, Outcome<T>> each : outcomes.entrySet()) {
             each.getValue().accept(new Entry<>(each.getKey()));
         }
         if (!taken.isEmpty() && end == ExitCode.NO_QUORUM) {
-            // Something has happened: it failed with a known end.
+            // Some survivors have accepted the order, so NO_QUORUM, which means that nothing was changed, would be
+            // wrong.
             end = ExitCode.REFUSED;
         }
     }
@@ -29,7 +34,7 @@ public final class OrderTally {
         return taken;
     }
 
-    /** Those that have not taken it, or of which it is not known. */
+    /** Returns the survivors that did not accept the order, or whose outcome is unknown. */
     List<String> others() {
         return others;
     }
@@ -55,13 +60,13 @@ public final class OrderTally {
 
         @Override
         public Boolean done(T value) {
-            sentences.add(name + " has taken the order");
+            sentences.add(name + " accepted the recovery order");
             return taken.add(name);
         }
 
         @Override
         public Boolean refused(String reason) {
-            return not(name + " has refused the order: " + reason, ExitCode.REFUSED);
+            return not(name + " refused the recovery order: " + reason, ExitCode.REFUSED);
         }
 
         @Override
@@ -71,15 +76,18 @@ public final class OrderTally {
 
         @Override
         public Boolean unreached(String reason) {
-            return not(name + " was not reached and has not taken the order: " + reason, ExitCode.NO_QUORUM);
+            return not(name + " could not be reached and did not receive the recovery order: " + reason, ExitCode.NO_QUORUM);
         }
 
         @Override
         public Boolean unknown(String reason) {
-            return not("it is not known whether " + name + " has taken the order: " + reason, ExitCode.OUTCOME_UNKNOWN);
+            return not("could not determine whether " + name + " accepted the recovery order: " + reason, ExitCode.OUTCOME_UNKNOWN);
         }
 
-        /** What is not known outweighs what is refused, and that what was not reached. */
+        /**
+         * Records a failure. For the exit code, an unknown outcome takes precedence over a refusal, and a refusal over
+         * an unreachable node.
+         */
         private Boolean not(String sentence, ExitCode code) {
             sentences.add("clusterctl: " + sentence);
             if (end == ExitCode.OK || end == ExitCode.NO_QUORUM || code == ExitCode.OUTCOME_UNKNOWN) {

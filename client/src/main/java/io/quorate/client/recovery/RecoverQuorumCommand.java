@@ -22,13 +22,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Goes on without a majority that is lost for good. */
+/** Recovers the cluster after a majority of the voters is permanently lost. */
 @Command(
         name = "recover-quorum",
         sortOptions = false,
         description = {
-            "Goes on without voters that are lost for good, when they are a majority.",
-            "The agents of all others have to run. Without --confirm it only says what it would do."
+            "Recover the cluster after a majority of the voters is permanently lost.",
+            "The agents of all surviving nodes must be running. Without --confirm, only show the plan."
         },
         footer = {"  clusterctl recover-quorum --lost n2,n3", "  clusterctl recover-quorum --lost n2,n3 --confirm demo"
         })
@@ -48,14 +48,14 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
             paramLabel = "NODE",
             required = true,
             converter = NodeNameConverter.class,
-            description = "The nodes that are lost, separated by commas; all others survive.")
+            description = "Comma-separated list of the lost nodes. All other nodes are survivors.")
     private SortedSet<String> lost = new TreeSet<>();
 
     @Option(
             names = "--confirm",
             paramLabel = "CLUSTER",
             description =
-                    "The cluster's name: you know that the lost nodes cannot write any more, and never will again.")
+                    "Name of the cluster, to confirm that the lost nodes cannot accept writes and never will again.")
     private @Nullable String confirmed;
 
     public RecoverQuorumCommand(Invocation invocation) {
@@ -68,7 +68,7 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
         try (ClusterClient client = invocation.connect()) {
             return invocation
                     .report(
-                            // The lost ones are silent, and may be for as long as anybody waits.
+                            // The lost nodes do not respond, and waiting for them would use up the whole timeout.
                             client.status(earlier(STATUS_TIMEOUT, timeout), timeout), status -> recover(client, status))
                     .number();
         }
@@ -78,7 +78,7 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
         if (confirmed != null && !confirmed.equals(status.getCluster())) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--confirm: '" + confirmed + "' is not the name of the cluster, '" + status.getCluster() + "'");
+                    "invalid value \"" + confirmed + "\" for --confirm: expected the name of the cluster, '" + status.getCluster() + "'");
         }
         Outcome<RecoveryPlan> planned =
                 client.planRecovery(status, lost, Requester.name(), invocation.timeout(ORDER_TIMEOUT));
@@ -122,11 +122,14 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
         if (recovered.isPresent()) {
             return ExitCode.OK;
         }
-        invocation.progress("clusterctl: look at 'clusterctl status': a primary needs every survivor with data");
+        invocation.progress("clusterctl: a primary can be elected only when every survivor with data is running: check 'clusterctl status'");
         return ExitCode.OUTCOME_UNKNOWN;
     }
 
-    /** Only the group of the recovery can confirm anything: the one before has no majority. */
+    /**
+     * Returns the status if it is confirmed and shows a primary. Only the recovered Raft group can confirm a status,
+     * because the previous one has no majority.
+     */
     private static Optional<ClusterStatus> recovered(Outcome<ClusterStatus> outcome) {
         return outcome instanceof Outcome.Done<ClusterStatus> done
                 ? Optional.of(done.value())

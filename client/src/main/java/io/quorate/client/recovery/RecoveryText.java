@@ -7,7 +7,7 @@ import io.quorate.proto.v1.ClusterStatus;
 import java.util.List;
 import java.util.Optional;
 
-/** What {@code recover-quorum} would do, and what came of it. */
+/** Formats the plan and the result of {@code clusterctl recover-quorum}. */
 public final class RecoveryText {
     private final RecoveryPlan plan;
 
@@ -15,29 +15,29 @@ public final class RecoveryText {
         this.plan = plan;
     }
 
-    /** Lines, each ended by a line feed: the plan, and how to go on. */
+    /** Returns the plan and the instructions for confirming it. Each line ends with a line feed. */
     public String proposal() {
-        return String.join("\n", plan.best().getPlanList())
-                + "\nNothing was changed. To go on: the same again with --confirm " + plan.cluster() + "\n";
-    }
-
-    /** Lines without line feeds for whoever has to mend it: not every survivor has taken the order. */
-    public List<String> halfDone(List<String> taken, List<String> others) {
-        String missing = String.join(", ", others);
-        return List.of(
-                "The order is the same for all, and " + String.join(", ", taken) + " will have left the old group. For "
-                        + missing + ":",
-                "  - while its agent runs, give this command again;",
-                "  - an agent that has ended with exit code 5 was left behind: copy the file recovery-order from the state",
-                "    directory of " + taken.get(0) + " to its host, run there quorate-agent recover-quorum --order FILE"
-                        + " --confirm " + plan.cluster() + ",",
-                "    and start it.");
+        return String.join("\n", plan.best().getPlanList()) + "\nNothing was changed. To proceed, repeat the command with --confirm " + plan.cluster() + "\n";
     }
 
     /**
-     * One line ended by a line feed.
+     * Returns instructions for completing a recovery in which not every survivor has accepted the order. The lines have
+     * no line feeds.
+     */
+    public List<String> halfDone(List<String> taken, List<String> others) {
+        String missing = String.join(", ", others);
+        return List.of(
+                "All survivors need the same recovery order, and " + String.join(", ", taken) + " will have left the old Raft group. For " + missing + ":",
+                "  - if its agent is running, run this command again;",
+                "  - if its agent has exited with code 5, it was left behind: copy the file recovery-order from the state",
+                "    directory of " + taken.get(0) + " to its host, run quorate-agent recover-quorum --order FILE" + " --confirm " + plan.cluster() + " there,",
+                "    and start the agent.");
+    }
+
+    /**
+     * Returns the result as one line that ends with a line feed.
      *
-     * @param recovered the first confirmed status with a primary; empty when there was none in this time
+     * @param recovered the first confirmed status that shows a primary; empty if there was none before the timeout
      */
     public String result(Optional<ClusterStatus> recovered, long elapsedMs) {
         return recovered
@@ -50,9 +50,9 @@ public final class RecoveryText {
     }
 
     /**
-     * One JSON object.
+     * Returns the plan and its result as a JSON object.
      *
-     * @param isTaken every survivor has taken the order
+     * @param isTaken true if every survivor has accepted the recovery order
      */
     public String json(boolean isTaken, Optional<ClusterStatus> recovered, Optional<Long> elapsedMs) {
         return JsonText.of(json -> json.object(fields -> {

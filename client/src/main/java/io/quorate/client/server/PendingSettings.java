@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What takes effect on each node when its PostgreSQL is started the next time.
+ * The parameter changes that take effect on each node at the next PostgreSQL restart.
  *
- * @param byNode by the node's name; who does not answer is not there
+ * @param byNode the pending changes by node name; nodes that did not respond are absent
  */
 public record PendingSettings(Map<String, List<PendingRestart>> byNode) {
     public static final PendingSettings NONE = new PendingSettings(Map.of());
@@ -22,7 +22,7 @@ public record PendingSettings(Map<String, List<PendingRestart>> byNode) {
         return byNode.getOrDefault(node, List.of());
     }
 
-    /** The parameters of which this node, as the primary, gets less when it is restarted in place. */
+    /** Returns the parameters that are lowered when this node, as the primary, is restarted in place. */
     Set<String> lowered(String primary) {
         return of(primary).stream()
                 .filter(PendingRestart::getPrimaryFirst)
@@ -30,17 +30,23 @@ public record PendingSettings(Map<String, List<PendingRestart>> byNode) {
                 .collect(Collectors.toSet());
     }
 
-    /** Something that takes effect whatever the primary has. */
+    /** Returns true if the node has a pending change that does not depend on the primary's value. */
     boolean hasOthers(String node) {
         return of(node).stream().anyMatch(setting -> !setting.getPrimaryFirst());
     }
 
-    /** It cannot have less of one of these before the primary has. */
+    /**
+     * Returns true if one of the given parameters is pending on the node and can be lowered only after the primary has
+     * lowered it.
+     */
     public boolean isLoweredWith(String node, Set<String> parameters) {
         return lowered(node).stream().anyMatch(parameters::contains);
     }
 
-    /** A restart of this node changes something, if the primary is restarted before it where it has to be. */
+    /**
+     * Returns true if a restart of the node would apply a change, provided that the primary is restarted first where
+     * necessary.
+     */
     public boolean isWaiting(String node, String primary) {
         return hasOthers(node) || isLoweredWith(node, lowered(primary));
     }

@@ -25,20 +25,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Has a standby clone the primary anew. */
+/** Rebuilds a standby from the primary. */
 @Command(
         name = "reinit",
         sortOptions = false,
         description = {
-            "Has a standby give up its data, and clone the primary anew.",
-            "The old data directory stays beside the new one, until you remove it."
+            "Rebuild a standby from the primary.",
+            "The old data directory is retained next to the new one until you remove it."
         },
         footer = "  clusterctl reinit n3")
 public final class ReinitCommand implements Callable<Integer> {
     private static final Duration QUESTION = Duration.ofSeconds(10);
     private static final Duration ORDER = Duration.ofSeconds(90);
     private static final Duration TIMEOUT = Duration.ofDays(1);
-    /** A status may be older than the order. */
+    /**
+     * How long the status must show the rebuild as abandoned before that is reported. A status can be older than the
+     * request.
+     */
     private static final Duration UNTIL_GIVEN_UP = Duration.ofSeconds(5);
 
     private final Invocation invocation;
@@ -46,10 +49,10 @@ public final class ReinitCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "The standby.")
+    @Parameters(paramLabel = "NODE", converter = NodeNameConverter.class, description = "Standby to rebuild.")
     private String node = "";
 
-    @Option(names = "--last-copy", description = "Also where until then only the primary has a copy.")
+    @Option(names = "--last-copy", description = "Proceed even if the primary holds the only copy until the clone finishes.")
     private boolean mayBeLastCopy;
 
     @Mixin
@@ -76,7 +79,7 @@ public final class ReinitCommand implements Callable<Integer> {
         return all.contains(node)
                 ? new Outcome.Done<>(status)
                 : new Outcome.Invalid<>(
-                        "'" + node + "' is no node with a PostgreSQL, expected one of " + String.join(", ", all));
+                        "invalid value \"" + node + "\" for NODE: expected one of the data nodes " + String.join(", ", all));
     }
 
     private ExitCode reinit(ClusterClient client, ClusterStatus status, boolean mustAsk) {
@@ -104,7 +107,11 @@ public final class ReinitCommand implements Callable<Integer> {
                 .build();
     }
 
-    /** @param before the life of the data directory that has ended */
+    /**
+     * Waits until the standby has been rebuilt, and prints the result.
+     *
+     * @param before the incarnation of the data directory that is being replaced
+     */
     private ExitCode await(ClusterClient client, String before, Timeouts patience) {
         Optional<String> told = Optional.empty();
         Optional<String> missing;
@@ -114,7 +121,7 @@ public final class ReinitCommand implements Callable<Integer> {
                     client.status(patience.forOne(QUESTION)) instanceof Outcome.Done<ClusterStatus> done
                             ? Optional.of(done.value())
                             : Optional.empty();
-            missing = now.isPresent() ? Replacement.missing(now.get(), node, before) : Optional.of("no agent answers");
+            missing = now.isPresent() ? Replacement.missing(now.get(), node, before) : Optional.of("no agent is responding");
             if (now.filter(status -> Replacement.isGivenUp(status, node, before))
                     .isEmpty()) {
                 cloning = patience.elapsed();

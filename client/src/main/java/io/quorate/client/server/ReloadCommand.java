@@ -19,13 +19,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Has PostgreSQL read its configuration again. */
+/** Reloads the PostgreSQL configuration. */
 @Command(
         name = "reload",
         sortOptions = false,
         description = {
-            "Has PostgreSQL read its configuration again, your own files on its machine included.",
-            "Tells which settings wait for a restart. Lines of pg_hba that cannot be read leave the old ones in force."
+            "Reload the PostgreSQL configuration, including your own files on each node.",
+            "Show which parameters require a restart. If pg_hba.conf has an invalid rule, the previous rules stay in effect."
         },
         footer = {"  clusterctl reload", "  clusterctl reload n2"})
 public final class ReloadCommand implements Callable<Integer> {
@@ -38,10 +38,10 @@ public final class ReloadCommand implements Callable<Integer> {
             arity = "0..1",
             paramLabel = "NODE",
             converter = NodeNameConverter.class,
-            description = "Only on this one. Standard: on all that have a PostgreSQL.")
+            description = "Reload only this node. Default: all data nodes.")
     private String node = "";
 
-    @Option(names = "--dry-run", description = "Only tell on which nodes.")
+    @Option(names = "--dry-run", description = "Only show which nodes would be reloaded.")
     private boolean isDryRun;
 
     public ReloadCommand(Invocation invocation) {
@@ -69,7 +69,7 @@ public final class ReloadCommand implements Callable<Integer> {
         return all.contains(node)
                 ? new Outcome.Done<>(new Chosen(status, List.of(node)))
                 : new Outcome.Invalid<>(
-                        "'" + node + "' is no node with a PostgreSQL, expected one of " + String.join(", ", all));
+                        "invalid value \"" + node + "\" for NODE: expected one of the data nodes " + String.join(", ", all));
     }
 
     private ExitCode reload(ClusterClient client, Chosen chosen) {
@@ -92,7 +92,7 @@ public final class ReloadCommand implements Callable<Integer> {
         return end;
     }
 
-    /** Notes what came of it on one node. */
+    /** Records the outcome on one node, and returns the matching exit code. */
     private record Entry(String node, List<ReloadText.Answer> answers)
             implements Outcome.Handler<ReloadServerReply, ExitCode> {
         @Override
@@ -113,12 +113,12 @@ public final class ReloadCommand implements Callable<Integer> {
 
         @Override
         public ExitCode unreached(String reason) {
-            return not("its agent does not answer: " + reason, ExitCode.NO_QUORUM);
+            return not("the agent does not respond: " + reason, ExitCode.NO_QUORUM);
         }
 
         @Override
         public ExitCode unknown(String reason) {
-            return not("not known: " + reason, ExitCode.OUTCOME_UNKNOWN);
+            return not("the outcome is unknown: " + reason, ExitCode.OUTCOME_UNKNOWN);
         }
 
         private ExitCode not(String reason, ExitCode code) {

@@ -8,14 +8,14 @@ import io.quorate.proto.v1.PendingRestart;
 import java.util.List;
 import java.util.Set;
 
-/** What {@code clusterctl reload} came to. */
+/** Formats the result of {@code clusterctl reload}. */
 public final class ReloadText {
     private ReloadText() {}
 
     /**
-     * What one node's agent answered.
+     * The result of the reload on one node.
      *
-     * @param obstacle why not; empty when its server has read its configuration again
+     * @param obstacle the reason why the reload failed; empty if the server has reloaded its configuration
      */
     public record Answer(String node, String obstacle, List<PendingRestart> waiting) {
         public Answer {
@@ -23,7 +23,7 @@ public final class ReloadText {
         }
     }
 
-    /** A table, ended by a line feed. */
+    /** Returns the results as a table that ends with a line feed. */
     public static String table(List<Answer> answers) {
         TextTable table = new TextTable(List.of("NODE", "RELOADED", "DETAIL"), Set.of());
         for (Answer answer : answers) {
@@ -37,16 +37,15 @@ public final class ReloadText {
     }
 
     private static String waiting(List<PendingRestart> settings) {
-        return settings.isEmpty() ? "" : "after a restart: " + PendingText.of(settings);
+        return settings.isEmpty() ? "" : "pending restart: " + PendingText.of(settings);
     }
 
-    /** One line ended by a line feed. */
+    /** Returns the result of a dry run as one line that ends with a line feed. */
     public static String possible(List<String> nodes) {
-        return "would have read their configuration again: " + String.join(", ", nodes)
-                + " (dry run, nothing was changed)\n";
+        return "would reload the configuration on: " + String.join(", ", nodes) + " (dry run, nothing was changed)\n";
     }
 
-    /** An array of objects. */
+    /** Returns the results as a JSON array. */
     public static String json(List<Answer> answers) {
         return JsonText.of(json -> json.array(nodes -> {
             for (Answer answer : answers) {

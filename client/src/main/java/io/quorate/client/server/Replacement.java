@@ -12,19 +12,21 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** How far a node is that clones its data anew. */
+/** Determines the progress of a node that is being rebuilt from the primary. */
 public final class Replacement {
 
     private Replacement() {}
 
     /**
-     * @param before the life of the data directory that it gives up; empty when it had none
-     * @return what it does, and what is wrong with it; empty when it streams with other data
+     * Describes the state and the clone failures of a node whose rebuild has not finished.
+     *
+     * @param before the incarnation of the data directory that is being replaced; empty if the node had none
+     * @return the description, or empty if the node is streaming with new data
      */
     public static Optional<String> missing(ClusterStatus status, String node, String before) {
         Optional<MemberStatus> member = member(status, node);
         if (member.isEmpty()) {
-            return Optional.of(node + " is no member any more");
+            return Optional.of(node + " is no longer a member");
         }
         MemberView view = MemberView.of(member.get());
         String now = member.get().getStatus().getIncarnation();
@@ -35,7 +37,7 @@ public final class Replacement {
         String problems =
                 cloneFailures(status, member.get()).map(what -> "; " + what).collect(Collectors.joining());
         return Optional.of(
-                node + " is " + view.state().map(MemberState::word).orElse("in a state that is not known") + problems);
+                node + " is " + view.state().map(MemberState::word).orElse("in an unknown state") + problems);
     }
 
     /** Returns why cloning failed, from the node's own status or from the problem list of an earlier version. */
@@ -50,7 +52,10 @@ public final class Replacement {
         return Stream.concat(reported, withoutCode).distinct();
     }
 
-    /** Whether the node does something else than to clone, and still has the data that it was to give up. */
+    /**
+     * Returns true if the node has abandoned the rebuild: it is not cloning, and still has the data that was to be
+     * replaced.
+     */
     public static boolean isGivenUp(ClusterStatus status, String node, String before) {
         return member(status, node)
                 .filter(member ->

@@ -24,14 +24,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Restarts PostgreSQL on one node after the other. */
+/** Restarts PostgreSQL on one node after another. */
 @Command(
         name = "restart",
         sortOptions = false,
         description = {
-            "Restarts PostgreSQL on one node, or on one after the other: standbys first, each when the last one streams again.",
-            "The primary comes last, by a switchover to a standby. A node that does not come back ends it.",
-            "Where max_connections or one of its kin was lowered the primary comes first, and in place."
+            "Restart PostgreSQL on one node, or on all nodes in turn. Standbys go first, each after the previous one is streaming again.",
+            "The primary goes last, with a switchover to a standby. The command stops if a node does not come back.",
+            "If max_connections or a similar parameter was lowered, the primary is restarted first, without a switchover."
         },
         footer = {"  clusterctl restart n2", "  clusterctl restart --pending"})
 public final class RestartCommand implements Callable<Integer> {
@@ -46,25 +46,25 @@ public final class RestartCommand implements Callable<Integer> {
             arity = "0..1",
             paramLabel = "NODE",
             converter = NodeNameConverter.class,
-            description = "Only this one. Standard: all that have a PostgreSQL.")
+            description = "Restart only this node. Default: all data nodes.")
     private String node = "";
 
     @Option(
             names = "--role",
             paramLabel = "ROLE",
             completionCandidates = Roles.class,
-            description = "Only those that are this now: standby or primary.")
+            description = "Restart only the nodes that currently have this role: standby or primary.")
     private String role = "";
 
-    @Option(names = "--pending", description = "Only those with settings that wait for a restart.")
+    @Option(names = "--pending", description = "Restart only the nodes that have parameters pending a restart.")
     private boolean isPending;
 
-    @Option(names = "--in-place", description = "The primary stays the primary: writes wait until it is back.")
+    @Option(names = "--in-place", description = "Restart the primary without a switchover. Writes wait until it is running again.")
     private boolean isInPlace;
 
     @Option(
             names = "--let-writes-wait",
-            description = "Also a standby that writes cannot do without, as in a cluster of two.")
+            description = "Restart a standby even if commits must wait for it, as in a two-node cluster.")
     private boolean mayWritesWait;
 
     @Mixin
@@ -80,11 +80,11 @@ public final class RestartCommand implements Callable<Integer> {
                         .filter(given -> given)
                         .count()
                 > 1) {
-            throw new ParameterException(spec.commandLine(), "NODE, --role and --pending exclude each other: give one");
+            throw new ParameterException(spec.commandLine(), "NODE, --role and --pending are mutually exclusive: specify only one");
         }
         if (!role.isEmpty() && !Roles.ALL.contains(role)) {
             throw new ParameterException(
-                    spec.commandLine(), "--role: '" + role + "', expected one of " + String.join(", ", Roles.ALL));
+                    spec.commandLine(), "invalid value \"" + role + "\" for --role: expected one of " + String.join(", ", Roles.ALL));
         }
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
@@ -130,7 +130,7 @@ public final class RestartCommand implements Callable<Integer> {
         }
         if (!node.isEmpty() && !all.contains(node)) {
             return new Outcome.Invalid<>(
-                    "'" + node + "' is no node with a PostgreSQL, expected one of " + String.join(", ", all));
+                    "invalid value \"" + node + "\" for NODE: expected one of the data nodes " + String.join(", ", all));
         }
         if (!node.isEmpty()) {
             return new Outcome.Done<>(node::equals);
@@ -141,17 +141,18 @@ public final class RestartCommand implements Callable<Integer> {
                 lookedAfter.contains(name) && (role.isEmpty() || wantsPrimary == name.equals(status.getPrimary())));
     }
 
-    /** A node that cannot be asked may be one of them. */
+    /**
+     * Selects the nodes with a pending restart. Fails if a node cannot be queried, because it might need a restart too.
+     */
     private static Outcome<Predicate<String>> waiting(List<String> all, String primary, PendingSettings pending) {
         return all.stream()
                 .filter(name -> !pending.byNode().containsKey(name))
                 .findFirst()
-                .<Outcome<Predicate<String>>>map(name -> new Outcome.Unreached<>("whether " + name
-                        + " waits for a restart is not known: its agent or its PostgreSQL does not answer"))
+                .<Outcome<Predicate<String>>>map(name -> new Outcome.Unreached<>("could not determine whether " + name + " has a pending restart: its agent or its PostgreSQL server does not respond"))
                 .orElseGet(() -> new Outcome.Done<>(name -> all.contains(name) && pending.isWaiting(name, primary)));
     }
 
-    /** What a shell may complete. */
+    /** The completion candidates for {@code --role}. */
     static final class Roles extends Candidates {
         static final String PRIMARY = "primary";
         static final List<String> ALL = List.of("standby", PRIMARY);

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** What {@code clusterctl restart} says while it goes from node to node, and what came of it. */
+/** Formats the progress and the result of {@code clusterctl restart}. */
 public final class RestartText {
     private final RollPlan plan;
 
@@ -18,7 +18,7 @@ public final class RestartText {
         return "Restart PostgreSQL of cluster " + cluster + " on " + order() + "?";
     }
 
-    /** One line ended by a line feed. */
+    /** Returns the result of a dry run as one line that ends with a line feed. */
     public String possible() {
         return "restart is possible: " + order() + " (dry run, nothing was changed)\n";
     }
@@ -28,7 +28,7 @@ public final class RestartText {
         if (!plan.before().isEmpty()) {
             parts.add(String.join(", ", plan.before()));
         }
-        plan.primary().ifPresent(name -> parts.add(name + (plan.isInPlace() ? " in place" : " by a switchover")));
+        plan.primary().ifPresent(name -> parts.add(name + (plan.isInPlace() ? " in place" : " with a switchover")));
         if (!plan.after().isEmpty()) {
             parts.add(String.join(", ", plan.after()));
         }
@@ -36,22 +36,20 @@ public final class RestartText {
     }
 
     /**
-     * One line ended by a line feed.
+     * Returns the result as one line that ends with a line feed.
      *
-     * @param restarted how many of the plan's nodes are done, in its order
+     * @param restarted the number of nodes that have been restarted, in the order of the plan
      */
     public String result(int restarted, long elapsedMs) {
         List<String> nodes = plan.nodes();
         if (nodes.isEmpty()) {
-            return "no node has to be restarted\n";
+            return "no node needs a restart\n";
         }
         String after = " after " + Durations.formatSeconds(elapsedMs);
         if (restarted == nodes.size()) {
             return "restart done" + after + ": " + String.join(", ", nodes) + "\n";
         }
-        return "restart stopped at " + nodes.get(restarted) + after + "; restarted: "
-                + names(nodes.subList(0, restarted)) + "; left as they were: "
-                + names(nodes.subList(restarted + 1, nodes.size())) + "\n";
+        return "restart stopped at " + nodes.get(restarted) + after + "; restarted: " + names(nodes.subList(0, restarted)) + "; not restarted: " + names(nodes.subList(restarted + 1, nodes.size())) + "\n";
     }
 
     private static String names(List<String> nodes) {
@@ -59,9 +57,10 @@ public final class RestartText {
     }
 
     /**
-     * One JSON object.
+     * Returns the result as a JSON object.
      *
-     * @param obstacle why the next one is not done; in words it is an error's message of its own
+     * @param obstacle the reason why the next node was not restarted; in table output, it is printed as a separate
+     *     error message
      */
     public String json(boolean isDryRun, int restarted, Optional<String> obstacle, long elapsedMs) {
         List<String> nodes = plan.nodes();

@@ -9,14 +9,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * In which order the servers of a cluster are restarted.
+ * The order in which the servers of a cluster are restarted.
  *
- * @param before standbys, one after the other, before the primary
- * @param primary empty when it is left as it is
- * @param isInPlace the primary comes back as primary; else a standby takes over
- * @param after standbys that come after it, because they must not have less than the primary; one that waits for other settings as well
- *     is also among those before
- * @param lowered the parameters of which the primary gets less
+ * @param before the standbys that are restarted one at a time before the primary
+ * @param primary the primary, or empty if it is not restarted
+ * @param isInPlace true if the primary is restarted without a switchover; otherwise a standby takes over
+ * @param after the standbys that are restarted after the primary, because their parameter values must not be lower than
+ *     the primary's; a standby that also has other pending changes appears in {@code before} too
+ * @param lowered the parameters that are lowered on the primary
  */
 public record RollPlan(
         List<String> before, Optional<String> primary, boolean isInPlace, List<String> after, Set<String> lowered) {
@@ -26,7 +26,12 @@ public record RollPlan(
         lowered = Set.copyOf(lowered);
     }
 
-    /** @param wantsInPlace else so only where there is nobody who could take over, and where the primary is to get less than it has */
+    /**
+     * Plans the restart of the chosen nodes.
+     *
+     * @param wantsInPlace true to restart the primary without a switchover; otherwise that is done only if there is no
+     *     standby, or if a parameter of the primary is lowered
+     */
     public static RollPlan of(
             ClusterStatus status, Predicate<String> isChosen, boolean wantsInPlace, PendingSettings pending) {
         List<String> all = DataNodes.names(status);
@@ -45,7 +50,7 @@ public record RollPlan(
         return new RollPlan(before, primary, true, after, lowered);
     }
 
-    /** Those of them whose PostgreSQL is not an operator's for now. */
+    /** Returns the names of the data nodes that are not in maintenance, so that their agents manage PostgreSQL. */
     public static List<String> lookedAfter(ClusterStatus status) {
         List<String> nodes = new ArrayList<>(DataNodes.names(status));
         status.getMembersList().stream()
@@ -54,7 +59,7 @@ public record RollPlan(
         return nodes;
     }
 
-    /** In their order; a name may come twice. */
+    /** Returns the nodes in restart order. A node can appear twice. */
     public List<String> nodes() {
         List<String> nodes = new ArrayList<>(before);
         primary.ifPresent(nodes::add);
@@ -62,7 +67,11 @@ public record RollPlan(
         return nodes;
     }
 
-    /** @param index in {@link #nodes} */
+    /**
+     * Returns true if the restart at the given position follows that of the primary.
+     *
+     * @param index a position in {@link #nodes}
+     */
     public boolean isAfterPrimary(int index) {
         return index >= nodes().size() - after.size();
     }

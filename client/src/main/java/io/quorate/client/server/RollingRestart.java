@@ -25,7 +25,10 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Restarts one node after the other, each as soon as the cluster can do without it. The first that does not come back ends it. */
+/**
+ * Restarts one node after another, each as soon as the cluster can tolerate its absence. Stops at the first node that
+ * does not come back.
+ */
 final class RollingRestart {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration QUESTION = Duration.ofSeconds(10);
@@ -38,7 +41,11 @@ final class RollingRestart {
     private final boolean mayWritesWait;
     private final Timeouts clock = Timeouts.of(TIMEOUT);
 
-    /** @param mayWritesWait also while a standby restarts that they cannot do without */
+    /**
+     * Creates a rolling restart for the given plan.
+     *
+     * @param mayWritesWait true to restart a standby even if commits must wait for it
+     */
     RollingRestart(
             Invocation invocation, ClusterClient client, ClusterStatus status, RollPlan plan, boolean mayWritesWait) {
         this.invocation = invocation;
@@ -48,7 +55,7 @@ final class RollingRestart {
         this.mayWritesWait = mayWritesWait;
     }
 
-    /** Whether each of them could be restarted now; changes nothing. */
+    /** Checks whether each node of the plan could be restarted now, without changing anything. */
     ExitCode check() {
         for (String node : plan.nodes()) {
             ExitCode code = invocation.report(possible(node), done -> ExitCode.OK);
@@ -87,7 +94,10 @@ final class RollingRestart {
         return !plan.isInPlace() && plan.primary().equals(Optional.of(node));
     }
 
-    /** The one before may stream, and not count yet for those who write. */
+    /**
+     * Waits until the node can be restarted. The previously restarted standby may already be streaming, but not be a
+     * synchronous standby yet.
+     */
     private Outcome<String> awaitPossible(String node) {
         Timeouts patience = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
         String told = "";
@@ -102,7 +112,10 @@ final class RollingRestart {
         return possible;
     }
 
-    /** A standby starts with less than it had only when it has replayed that its primary did. */
+    /**
+     * Waits until the standby has replayed the WAL record of the primary's lowered parameters. A standby can start with
+     * lower values only after that.
+     */
     private Outcome<String> awaitLowered(String node) {
         Timeouts patience = Timeouts.of(invocation.timeoutOfEach(TIMEOUT));
         String primary = plan.primary().orElse("");
@@ -110,16 +123,15 @@ final class RollingRestart {
         do {
             now = pending(client, status);
             if (now.isLoweredWith(primary, plan.lowered())) {
-                return new Outcome.Refused<>(primary + " was restarted, and PostgreSQL did not start with less "
-                        + String.join(", ", new TreeSet<>(plan.lowered())) + ": its log says why");
+                return new Outcome.Refused<>(primary + " was restarted, but PostgreSQL did not start with the lower values of " + String.join(", ", new TreeSet<>(plan.lowered())) + ": see its server log for the reason");
             }
         } while ((now.isLoweredWith(node, plan.lowered()) || !now.byNode().containsKey(node)) && patience.rest());
         return now.isLoweredWith(node, plan.lowered())
-                ? new Outcome.Refused<>(node + " has not replayed yet with how much " + primary + " was started")
+                ? new Outcome.Refused<>(node + " has not yet replayed the lower parameter values with which " + primary + " was started")
                 : new Outcome.Done<>(DONE);
     }
 
-    /** Of the nodes whose server answers. */
+    /** Returns the parameters that are pending a restart on each node whose server responds. */
     static PendingSettings pending(ClusterClient client, ClusterStatus status) {
         Map<String, List<PendingRestart>> byNode = new HashMap<>();
         client.check(status, QUESTION).forEach((name, answer) -> {
@@ -137,7 +149,10 @@ final class RollingRestart {
                 : client.restart(status, node, request(true), question()).map(reply -> DONE);
     }
 
-    /** What is done with one node has as long as was typed, also what is asked before. */
+    /**
+     * Returns the timeout for a preliminary query. Like every step for one node, it gets the whole {@code --timeout},
+     * but at least the default.
+     */
     private Duration question() {
         Duration typed = invocation.timeoutOfEach(QUESTION);
         return typed.compareTo(QUESTION) > 0 ? typed : QUESTION;
@@ -155,14 +170,15 @@ final class RollingRestart {
                 .map(reply -> {
                     tell(
                             "restarted",
-                            node + (plan.primary().equals(Optional.of(node)) ? " writes again" : " streams again"));
+                            node + (plan.primary().equals(Optional.of(node)) ? " accepts writes again" : " is streaming again"));
                     return DONE;
                 });
     }
 
     /**
-     * What was possible a moment ago may be refused: the standby before has just come to count for those who write, and for that the primary
-     * has every standby connect anew. A refusal changes nothing.
+     * Performs the switchover, and retries if it is refused; a refusal changes nothing. A switchover can be refused
+     * just after a successful check, because the primary reconnects all standbys when the previously restarted one
+     * becomes synchronous.
      */
     private Outcome<SwitchoverProgress> switchOver(String node, Duration timeout) {
         Timeouts patience = Timeouts.of(timeout);
@@ -179,7 +195,10 @@ final class RollingRestart {
         return wait.call(timeout -> client.switchover(switchover(false), phases, timeout));
     }
 
-    /** A server that does not start with new settings is started with earlier ones: the next nodes would fare no better. */
+    /**
+     * Fails if the node came back with older settings. A server that cannot start with the new settings falls back to
+     * earlier ones, and the remaining nodes would do the same.
+     */
     private Outcome<String> requireItsSettings(String node) {
         Timeouts patience = Timeouts.of(question());
         Outcome<ServerFigures> told;
@@ -187,14 +206,12 @@ final class RollingRestart {
             told = figures(node, patience.left());
         } while (told.obstacle().isPresent() && patience.rest());
         if (!(told instanceof Outcome.Done<ServerFigures> done)) {
-            return new Outcome.Unknown<>(node + " was restarted, and does not say with which settings: "
-                    + told.obstacle().orElse(""));
+            return new Outcome.Unknown<>(node + " was restarted, but did not report which settings it uses: " + told.obstacle().orElse(""));
         }
         String refusal = done.value().getSettingsRefusal();
         return refusal.isEmpty()
                 ? new Outcome.Done<>(DONE)
-                : new Outcome.Refused<>(node + " was restarted with earlier settings, version "
-                        + done.value().getSettingsVersion() + ": " + refusal);
+                : new Outcome.Refused<>(node + " was restarted with the earlier settings version " + done.value().getSettingsVersion() + ": " + refusal);
     }
 
     private Outcome<ServerFigures> figures(String node, Duration limit) {
@@ -204,10 +221,10 @@ final class RollingRestart {
                         : new Outcome.Unknown<>(String.join("; ", reply.getUnknownList())));
     }
 
-    /** The old primary's server was stopped for the switchover, and comes back as a standby's. */
+    /** Waits until the old primary, which was stopped for the switchover, is streaming as a standby. */
     private Outcome<String> switchedOver(String node, SwitchoverProgress last) {
         if (!last.getSucceeded()) {
-            return new Outcome.Refused<>("the switchover has failed: " + last.getDetail());
+            return new Outcome.Refused<>("the switchover failed: " + last.getDetail());
         }
         ProgressWait patience = invocation.progressWaitOfEach(TIMEOUT);
         List<String> missing;
@@ -215,15 +232,15 @@ final class RollingRestart {
             missing = missing(node, patience);
         } while (!missing.isEmpty() && patience.rest());
         if (!missing.isEmpty()) {
-            return new Outcome.Refused<>("after the switchover " + String.join("; ", missing));
+            return new Outcome.Refused<>("the switchover succeeded, but " + String.join("; ", missing));
         }
-        tell("restarted", node + " streams again, " + last.getPrimary() + " is primary");
+        tell("restarted", node + " is streaming again, and " + last.getPrimary() + " is the primary");
         return new Outcome.Done<>(DONE);
     }
 
     private List<String> missing(String node, ProgressWait wait) {
         if (!(client.status(wait.forOne(QUESTION)) instanceof Outcome.Done<ClusterStatus> now)) {
-            return List.of("no agent answers");
+            return List.of("no agent is responding");
         }
         wait.observe(now.value(), node);
         return Shortfall.of(now.value(), AwaitedState.parse("streaming=" + node));

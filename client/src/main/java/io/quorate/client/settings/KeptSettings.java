@@ -6,18 +6,22 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** The versions of PostgreSQL's settings that the cluster still knows, by their numbers. */
+/** The versions of the cluster-wide settings that the cluster has retained, ordered by number. */
 public record KeptSettings(List<SettingsVersion> versions) {
     static KeptSettings of(SettingsHistory history) {
         return new KeptSettings(history.getVersionsList());
     }
 
-    /** The one that holds; number 0 when nobody has set anything. */
+    /** Returns the current version, which has the number 0 if no settings were ever recorded. */
     public SettingsVersion last() {
         return versions.isEmpty() ? SettingsVersion.getDefaultInstance() : versions.get(versions.size() - 1);
     }
 
-    /** @throws ParameterException if it is not kept; 0 always is */
+    /**
+     * Returns the version with the given number. Version 0, the empty settings, always exists.
+     *
+     * @throws ParameterException if the version has not been retained
+     */
     SettingsVersion get(CommandLine command, long number) {
         if (number == 0) {
             return SettingsVersion.getDefaultInstance();
@@ -27,9 +31,6 @@ public record KeptSettings(List<SettingsVersion> versions) {
                 .findFirst()
                 .orElseThrow(() -> new ParameterException(
                         command,
-                        "'" + number + "' is no version that is kept, expected one of "
-                                + versions.stream()
-                                        .map(SettingsVersion::getNumber)
-                                        .toList()));
+                        "invalid value \"" + number + "\" for the settings version: expected one of the retained versions " + versions.stream().map(SettingsVersion::getNumber).toList()));
     }
 }

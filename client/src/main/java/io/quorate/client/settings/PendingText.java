@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Settings that wait for a restart. */
+/** Formats the parameters that are pending a restart. */
 public final class PendingText {
     private PendingText() {}
 
@@ -19,7 +19,7 @@ public final class PendingText {
                 + (setting.getPrimaryFirst() ? " (primary first)" : "");
     }
 
-    /** As the field {@code pending_restarts}. */
+    /** Writes the parameters as the JSON field {@code pending_restarts}. */
     public static void write(JsonText json, List<PendingRestart> settings) throws IOException {
         json.array("pending_restarts", array -> {
             for (PendingRestart setting : settings) {

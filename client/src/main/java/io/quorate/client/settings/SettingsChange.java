@@ -23,7 +23,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** What every change of PostgreSQL's settings goes through: the settings as they are, the change, and the nodes that take it over. */
+/**
+ * Runs the steps that every change of the cluster-wide settings shares: it reads the current settings, submits the
+ * change, and waits for the nodes to apply it.
+ */
 public final class SettingsChange {
     private static final char UNREADABLE = '\uFFFD';
     private static final Duration QUESTION = Duration.ofSeconds(3);
@@ -40,16 +43,16 @@ public final class SettingsChange {
         this.options = options;
     }
 
-    /** Options that all changes have. */
+    /** The options of all commands that change settings. */
     public static final class Options {
         @Option(
                 names = "--if-version",
                 paramLabel = "N",
-                description = "Refuse if the settings are not at this version any more.")
+                description = "Refuse the change unless this is the current settings version.")
         @Nullable
         Long version;
 
-        @Option(names = "--dry-run", description = "Only have every server try the settings.")
+        @Option(names = "--dry-run", description = "Only validate the settings on every server.")
         boolean isDryRun;
 
         public boolean isDryRun() {
@@ -57,7 +60,12 @@ public final class SettingsChange {
         }
     }
 
-    /** @param edit makes the new settings of those that there are; what it finds wrong is an IllegalArgumentException */
+    /**
+     * Reads the current settings, applies the edit and submits the result.
+     *
+     * @param edit derives the new settings from the retained versions; it throws IllegalArgumentException for invalid
+     *     input
+     */
     public ExitCode run(ClusterClient client, Function<KeptSettings, SettingsDraft> edit) {
         Outcome<SettingsHistory> known = client.settings(invocation.timeout(QUESTION));
         return invocation.report(known, history -> change(client, KeptSettings.of(history), edit));
@@ -66,8 +74,7 @@ public final class SettingsChange {
     private ExitCode change(ClusterClient client, KeptSettings kept, Function<KeptSettings, SettingsDraft> edit) {
         SettingsVersion last = kept.last();
         if (options.version != null && options.version != last.getNumber()) {
-            invocation.progress("clusterctl: refused: the settings are at version " + last.getNumber() + ", not at "
-                    + options.version);
+            invocation.progress("clusterctl: refused: the current settings version is " + last.getNumber() + ", not " + options.version);
             return ExitCode.REFUSED;
         }
         SettingsDraft draft = edited(kept, edit);
@@ -90,7 +97,10 @@ public final class SettingsChange {
                 client.changeSettings(request, invocation.timeout(CHANGE)), reply -> done(client, reply, difference));
     }
 
-    /** Java puts a sign of its own in the place of what it cannot read, and every server would get that. */
+    /**
+     * Rejects lines that contain the Unicode replacement character. Java substitutes it for input that it cannot
+     * decode, and every server would receive it.
+     */
     private void requireReadable(SettingsDifference difference) {
         difference.added().stream()
                 .filter(line -> line.indexOf(UNREADABLE) >= 0)
@@ -98,9 +108,7 @@ public final class SettingsChange {
                 .ifPresent(line -> {
                     throw new ParameterException(
                             command,
-                            "\"" + line
-                                    + "\" has a letter that is not in UTF-8: save the file so, or choose a locale with"
-                                    + " UTF-8 (LC_ALL=C.UTF-8) for what is typed");
+                            "\"" + line + "\" contains a character that is not valid UTF-8: save the file as UTF-8, or use a" + " UTF-8 locale (LC_ALL=C.UTF-8) for command-line arguments");
                 });
     }
 
@@ -119,7 +127,7 @@ public final class SettingsChange {
         return ExitCode.OK;
     }
 
-    /** Waits until every server that answers has the version, and tells what all say then. */
+    /** Waits until every responding server has applied the version, and returns the last report of each node. */
     private SortedMap<String, NodeAnswer> taken(ClusterClient client, long version) {
         if (!(invocation.statusFirst(client, QUESTION) instanceof Outcome.Done<ClusterStatus> status)) {
             return new TreeMap<>();
@@ -135,13 +143,12 @@ public final class SettingsChange {
                 told = behind;
                 invocation.progress(
                         behind.isEmpty()
-                                ? "every server that answers has them"
+                                ? "every responding server has applied the settings"
                                 : "waiting for " + String.join(", ", behind));
             }
         } while (!behind.isEmpty() && patience.rest());
         if (!behind.isEmpty()) {
-            invocation.progress("clusterctl: not taken over yet by " + String.join(", ", behind)
-                    + ": 'clusterctl status' tells why");
+            invocation.progress("clusterctl: the settings have not been applied yet by " + String.join(", ", behind) + ": run 'clusterctl status' for the reason");
         }
         return nodes;
     }
@@ -151,7 +158,7 @@ public final class SettingsChange {
         invocation.result(
                 () -> SettingsText.changedJson(version, options.isDryRun, difference, nodes),
                 () -> difference.isNone()
-                        ? "nothing to change: version " + version.getNumber() + " has it already\n"
+                        ? "nothing to change: version " + version.getNumber() + " already has these settings\n"
                         : text.changed(version, options.isDryRun, difference, nodes));
     }
 }

@@ -8,11 +8,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** PostgreSQL's settings on all nodes: only the commands below it do anything. */
+/** Groups the subcommands for the cluster-wide settings. It does nothing by itself. */
 @Command(
         name = "settings",
         sortOptions = false,
-        description = "Shows and changes PostgreSQL's settings that are the same on all nodes.",
+        description = "Show and change the cluster-wide PostgreSQL settings.",
         synopsisSubcommandLabel = "COMMAND",
         footer = {"  clusterctl settings show", "  clusterctl settings set work_mem=16MB"})
 public final class SettingsCommand implements Callable<Integer> {
@@ -35,7 +35,6 @@ public final class SettingsCommand implements Callable<Integer> {
     public Integer call() {
         throw new ParameterException(
                 spec.commandLine(),
-                "no command given, expected one of "
-                        + String.join(", ", spec.subcommands().keySet()));
+                "command is missing: expected one of " + String.join(", ", spec.subcommands().keySet()));
     }
 }

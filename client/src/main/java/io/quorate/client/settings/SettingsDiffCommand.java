@@ -14,11 +14,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Compares two versions. */
+/** Compares two versions of the cluster-wide settings. */
 @Command(
         name = "diff",
         sortOptions = false,
-        description = "Shows what is other in a version of the settings than in an earlier one.",
+        description = "Show the differences between two settings versions.",
         footer = "  clusterctl settings diff 3 5")
 final class SettingsDiffCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -28,11 +28,11 @@ final class SettingsDiffCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "FROM", description = "Standard: the one before the last.")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "FROM", description = "Version to compare from. Default: the previous version.")
     @Nullable
     private Long from;
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "TO", description = "Standard: the last one.")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "TO", description = "Version to compare to. Default: the current version.")
     @Nullable
     private Long to;
 
@@ -59,6 +59,6 @@ final class SettingsDiffCommand implements Callable<Integer> {
         invocation.result(
                 () -> SettingsText.differenceJson(before.getNumber(), after.getNumber(), difference),
                 () -> text.difference(difference));
-        return invocation.confirmed(history.getSource(), "there may be later settings");
+        return invocation.confirmed(history.getSource(), "a newer settings version may exist");
     }
 }

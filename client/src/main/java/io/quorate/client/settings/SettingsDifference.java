@@ -7,9 +7,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * What is other between two versions of PostgreSQL's settings, in lines of its files.
+ * The differences between two versions of the cluster-wide settings, as removed and added configuration lines.
  *
- * @param topics names of the parameters, {@code pg_hba.conf}, {@code pg_ident.conf} and {@code slots}
+ * @param topics what changed: parameter names, {@code pg_hba.conf}, {@code pg_ident.conf} and {@code slots}
  */
 public record SettingsDifference(List<String> removed, List<String> added, Set<String> topics) {
     private static final String HBA = "pg_hba.conf";
@@ -36,7 +36,7 @@ public record SettingsDifference(List<String> removed, List<String> added, Set<S
         List<String> removed = without(before.lines(), after.lines());
         List<String> added = without(after.lines(), before.lines());
         if (topics.contains(HBA) && isOnlyMoved(before, after)) {
-            // The first line that fits a client counts, so their order is of importance.
+            // The first matching pg_hba.conf rule applies, so a change of order is a difference.
             removed.addAll(before.hbaLines());
             added.addAll(after.hbaLines());
         }

@@ -13,24 +13,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * PostgreSQL's settings on all nodes while somebody changes them.
+ * An immutable copy of the cluster-wide settings that is being edited.
  *
- * @param parameters by name in lower case
- * @param hbaLines of pg_hba.conf, in their order
- * @param identLines of pg_ident.conf
- * @param slots by name: for a logical one {@code DATABASE:PLUGIN}, for a physical one nothing
+ * @param parameters the parameters by lower-case name
+ * @param hbaLines the pg_hba.conf rules, in order
+ * @param identLines the pg_ident.conf lines
+ * @param slots the permanent slots by name, with the value {@code DATABASE:PLUGIN} for a logical slot and an empty
+ *     value for a physical one
  */
 public record SettingsDraft(
         SortedMap<String, String> parameters,
         List<String> hbaLines,
         List<String> identLines,
         SortedMap<String, String> slots) {
-    /** What a line of pg_ident.conf begins with among the others. */
+    /** The prefix that marks a pg_ident.conf line in the text format. */
     private static final String IDENT = "ident ";
-    /** What a line that describes a slot begins with. */
+    /** The prefix that marks a replication slot in the text format. */
     private static final String SLOT = "slot ";
 
-    /** What PostgreSQL writes before each line of its log: the blank at its end is meant. */
+    /** The parameter whose trailing spaces are significant, and therefore are not stripped. */
     private static final String PREFIX = "log_line_prefix";
 
     private static final Pattern ASSIGNMENT = Pattern.compile("([A-Za-z_][A-Za-z0-9_$.]*)\\s*=\\s*(.*)");
@@ -38,7 +39,7 @@ public record SettingsDraft(
     private static final Pattern SLOT_FORM = Pattern.compile("([^:\\s]+)(?::([^:].*:[^:\\s]+))?");
     private static final Pattern HBA = Pattern.compile("(?:host|hostssl|hostnossl|hostgssenc|hostnogssenc|local)\\s.*");
 
-    /** Or all of one family of addresses. */
+    /** Matches a pg_hba.conf rule that rejects all clients, or all clients of one address family. */
     private static final Pattern REFUSAL_OF_ALL = Pattern.compile(
             "host\\s+(?:all|replication)\\s+all\\s+(?:all|0\\.0\\.0\\.0(?:/0|\\s+0\\.0\\.0\\.0)|::0?/0)\\s+reject");
 
@@ -59,11 +60,15 @@ public record SettingsDraft(
         return new SettingsDraft(parameters, version.getHbaLinesList(), version.getIdentLinesList(), slots);
     }
 
-    /** @throws IllegalArgumentException if it is not NAME=VALUE */
+    /**
+     * Returns a copy with the given parameter set.
+     *
+     * @throws IllegalArgumentException if the assignment is not NAME=VALUE
+     */
     public SettingsDraft with(String assignment) {
         int equals = assignment.indexOf('=');
         if (equals <= 0) {
-            throw new IllegalArgumentException("'" + assignment + "', expected NAME=VALUE");
+            throw new IllegalArgumentException("invalid value \"" + assignment + "\": expected NAME=VALUE");
         }
         SortedMap<String, String> changed = new TreeMap<>(parameters);
         String name = assignment.substring(0, equals).strip().toLowerCase(Locale.ROOT);
@@ -72,17 +77,24 @@ public record SettingsDraft(
         return new SettingsDraft(changed, hbaLines, identLines, slots);
     }
 
-    /** @throws IllegalArgumentException if it is not set */
+    /**
+     * Returns a copy without the given parameter.
+     *
+     * @throws IllegalArgumentException if the parameter is not set
+     */
     public SettingsDraft without(String name) {
         SortedMap<String, String> changed = new TreeMap<>(parameters);
         if (changed.remove(name.toLowerCase(Locale.ROOT)) == null) {
             throw new IllegalArgumentException(
-                    "'" + name + "' is not set for all nodes; set are " + parameters.keySet());
+                    "'" + name + "' is not a cluster-wide parameter; the cluster-wide parameters are " + parameters.keySet());
         }
         return new SettingsDraft(changed, hbaLines, identLines, slots);
     }
 
-    /** Before the lines at the end that refuse everybody: behind them it would never count. */
+    /**
+     * Returns a copy with the pg_hba.conf rule added. It is inserted before any trailing rules that reject all clients,
+     * because it would never match after them.
+     */
     public SettingsDraft withHba(String line) {
         int end = hbaLines.size();
         boolean isLast = REFUSAL_OF_ALL.matcher(line.strip()).matches();
@@ -96,7 +108,11 @@ public record SettingsDraft(
         return new SettingsDraft(parameters, changed, identLines, slots);
     }
 
-    /** @throws IllegalArgumentException if there is none like it */
+    /**
+     * Returns a copy without the given pg_hba.conf rule.
+     *
+     * @throws IllegalArgumentException if there is no such rule
+     */
     public SettingsDraft withoutHba(String line) {
         return new SettingsDraft(parameters, without(hbaLines, line), identLines, slots);
     }
@@ -105,14 +121,20 @@ public record SettingsDraft(
         return new SettingsDraft(parameters, hbaLines, with(identLines, line), slots);
     }
 
-    /** @throws IllegalArgumentException if there is none like it */
+    /**
+     * Returns a copy without the given pg_ident.conf line.
+     *
+     * @throws IllegalArgumentException if there is no such line
+     */
     public SettingsDraft withoutIdent(String line) {
         return new SettingsDraft(parameters, hbaLines, without(identLines, line), slots);
     }
 
     /**
-     * @param slot {@code NAME}, or {@code NAME:DATABASE:PLUGIN} for a logical one
-     * @throws IllegalArgumentException if it is neither, or there is one of that name
+     * Returns a copy with the given permanent slot added.
+     *
+     * @param slot {@code NAME}, or {@code NAME:DATABASE:PLUGIN} for a logical slot
+     * @throws IllegalArgumentException if the format is invalid, or a slot with that name exists
      */
     public SettingsDraft withSlot(String slot) {
         SortedMap<String, String> changed = new TreeMap<>(slots);
@@ -120,11 +142,15 @@ public record SettingsDraft(
         return new SettingsDraft(parameters, hbaLines, identLines, changed);
     }
 
-    /** @throws IllegalArgumentException if there is none of that name */
+    /**
+     * Returns a copy without the given permanent slot.
+     *
+     * @throws IllegalArgumentException if there is no slot with that name
+     */
     public SettingsDraft withoutSlot(String name) {
         SortedMap<String, String> changed = new TreeMap<>(slots);
         if (changed.remove(name) == null) {
-            throw new IllegalArgumentException("there is no slot '" + name + "'; there are " + slots.keySet());
+            throw new IllegalArgumentException("slot '" + name + "' is not in the settings; the configured slots are " + slots.keySet());
         }
         return new SettingsDraft(parameters, hbaLines, identLines, changed);
     }
@@ -133,10 +159,10 @@ public record SettingsDraft(
         Matcher matcher = SLOT_FORM.matcher(slot);
         if (!matcher.matches()) {
             throw new IllegalArgumentException(
-                    "'" + slot + "', expected NAME, or NAME:DATABASE:PLUGIN for a logical slot");
+                    "invalid value \"" + slot + "\" for a slot: expected NAME, or NAME:DATABASE:PLUGIN for a logical slot");
         }
         if (slots.put(matcher.group(1), matcher.group(2) == null ? "" : matcher.group(2)) != null) {
-            throw new IllegalArgumentException("there is a slot '" + matcher.group(1) + "' already");
+            throw new IllegalArgumentException("slot '" + matcher.group(1) + "' already exists");
         }
     }
 
@@ -149,7 +175,7 @@ public record SettingsDraft(
     private static List<String> without(List<String> lines, String line) {
         List<String> changed = new ArrayList<>(lines);
         if (!changed.remove(line.strip())) {
-            throw new IllegalArgumentException("there is no line '" + line + "'; there are " + lines);
+            throw new IllegalArgumentException("line '" + line + "' is not in the settings; the configured lines are " + lines);
         }
         return changed;
     }
@@ -176,7 +202,10 @@ public record SettingsDraft(
                 .toList();
     }
 
-    /** As they would stand in PostgreSQL's files, those of pg_ident.conf after the word ident, and the slots: {@link #parse} reads them. */
+    /**
+     * Returns the settings in the text format that {@link #parse} reads: parameters and pg_hba.conf rules as in
+     * PostgreSQL's files, pg_ident.conf lines after the word {@code ident}, and slots after the word {@code slot}.
+     */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         parameters.forEach((name, value) ->
@@ -188,9 +217,9 @@ public record SettingsDraft(
     }
 
     /**
-     * Reads what {@link #lines} writes, as people write it, too.
+     * Parses the text format that {@link #lines} writes, and also accepts comments and unquoted values.
      *
-     * @throws IllegalArgumentException naming the first line that is nothing
+     * @throws IllegalArgumentException for the first invalid line, which the message quotes
      */
     public static SettingsDraft parse(List<String> text) {
         SortedMap<String, String> parameters = new TreeMap<>();
@@ -213,8 +242,7 @@ public record SettingsDraft(
                 }
             } else if (!line.isEmpty() && !line.startsWith("#")) {
                 throw new IllegalArgumentException(
-                        "'" + line
-                                + "', expected NAME = VALUE, a line of pg_hba.conf, ident and a line of pg_ident.conf, or slot and its name");
+                        "invalid line \"" + line + "\": expected NAME = VALUE, a pg_hba.conf rule, 'ident' followed by a pg_ident.conf line, or 'slot' followed by a slot name");
             }
         }
         return new SettingsDraft(parameters, hbaLines, identLines, slots);

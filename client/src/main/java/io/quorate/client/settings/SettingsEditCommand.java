@@ -20,13 +20,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Changes all settings in an editor. */
+/** Edits the cluster-wide settings in a text editor. */
 @Command(
         name = "edit",
         sortOptions = false,
         description = {
-            "Opens the settings of all nodes in an editor (VISUAL, EDITOR, or vi), in the form of",
-            "postgresql.conf and pg_hba.conf, and records what was saved."
+            "Open the cluster-wide settings in an editor (VISUAL, EDITOR or vi), in the syntax of",
+            "postgresql.conf and pg_hba.conf, and apply the saved text."
         },
         footer = "  clusterctl settings edit")
 final class SettingsEditCommand implements Callable<Integer> {
@@ -35,14 +35,14 @@ final class SettingsEditCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--file", paramLabel = "FILE", description = "Take this file's text instead; - for stdin.")
+    @Option(names = "--file", paramLabel = "FILE", description = "Read the settings from this file instead of opening an editor; - means stdin.")
     @Nullable
     private String file;
 
     @Mixin
     private final SettingsChange.Options options = new SettingsChange.Options();
 
-    /** What was typed, until it is recorded. */
+    /** The temporary file with the edited text, which is kept until the settings have been recorded. */
     private Optional<Path> typed = Optional.empty();
 
     SettingsEditCommand(Invocation invocation) {
@@ -62,13 +62,16 @@ final class SettingsEditCommand implements Callable<Integer> {
         }
     }
 
-    /** A mistake in it does not cost the rest. */
+    /**
+     * Deletes the temporary file if the settings were recorded. Otherwise keeps it, so that one error does not lose all
+     * edits.
+     */
     private void leave(boolean isRecorded) {
         if (typed.isPresent() && isRecorded) {
             delete(typed.get());
         } else {
             typed.ifPresent(draft -> invocation.progress(
-                    "clusterctl: your text is kept in " + draft + ": 'clusterctl settings edit --file " + draft + "'"));
+                    "clusterctl: your edits are saved in " + draft + "; to apply them, run 'clusterctl settings edit --file " + draft + "'"));
         }
     }
 
@@ -76,7 +79,7 @@ final class SettingsEditCommand implements Callable<Integer> {
         try {
             Files.deleteIfExists(draft);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot remove " + draft, e);
+            throw new UncheckedIOException("could not remove file " + draft, e);
         }
     }
 
@@ -87,19 +90,19 @@ final class SettingsEditCommand implements Callable<Integer> {
             }
             return file.equals("-") ? invocation.shell().in().lines().toList() : linesOf(Path.of(file));
         } catch (IOException unreadable) {
-            throw new IllegalArgumentException("the settings cannot be read: " + unreadable, unreadable);
+            throw new IllegalArgumentException("could not read the settings: " + unreadable, unreadable);
         }
     }
 
     private List<String> edited(KeptSettings kept) throws IOException {
         List<String> lines = new ArrayList<>(List.of(
-                "# PostgreSQL's settings on all nodes, version " + kept.last().getNumber() + ".",
+                "# Cluster-wide PostgreSQL settings, version " + kept.last().getNumber() + ".",
                 "# Parameters as in postgresql.conf: work_mem = '64MB'",
-                "# Lines for clients as in pg_hba.conf; the first one that fits a client counts:",
+                "# Client authentication rules as in pg_hba.conf; the first matching rule applies:",
                 "# host all report 10.0.0.0/8 scram-sha-256",
-                "# Lines for their maps as in pg_ident.conf, after the word ident:",
+                "# User name maps as in pg_ident.conf, prefixed with the word ident:",
                 "# ident staff anna@EXAMPLE.COM anna",
-                "# Slots that every next primary has, too; for a logical one also its database and plugin:",
+                "# Replication slots that survive a failover; a logical slot also names its database and plugin:",
                 "# slot changes:app:pgoutput",
                 ""));
         lines.addAll(SettingsDraft.of(kept.last()).lines());
@@ -115,7 +118,10 @@ final class SettingsEditCommand implements Callable<Integer> {
         return linesOf(draft);
     }
 
-    /** What is no text in UTF-8 is found, and named, with the change that it would make. Some editors begin with a mark. */
+    /**
+     * Reads the file as UTF-8 and removes the byte order mark that some editors write. Invalid UTF-8 is reported later,
+     * together with the line that it would change.
+     */
     private static List<String> linesOf(Path file) throws IOException {
         String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         return text.replaceFirst("^\uFEFF", "").lines().toList();
@@ -131,7 +137,7 @@ final class SettingsEditCommand implements Callable<Integer> {
             int code = process.waitFor();
             if (code != 0) {
                 throw new IllegalArgumentException(
-                        "'" + editor + "' ended with code " + code + ": nothing was changed");
+                        "editor '" + editor + "' exited with code " + code + ": nothing was changed");
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

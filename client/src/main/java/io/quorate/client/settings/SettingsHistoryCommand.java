@@ -9,11 +9,11 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Lists the versions. */
+/** Lists the versions of the cluster-wide settings. */
 @Command(
         name = "history",
         sortOptions = false,
-        description = "Lists the last versions of the settings: when, by whom, and what changed.",
+        description = "List the recent settings versions with their time, author and changes.",
         footer = "  clusterctl settings history")
 final class SettingsHistoryCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -37,6 +37,6 @@ final class SettingsHistoryCommand implements Callable<Integer> {
         SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
         invocation.result(
                 () -> text.historyJson(history.getVersionsList()), () -> text.history(history.getVersionsList()));
-        return invocation.confirmed(history.getSource(), "there may be later settings");
+        return invocation.confirmed(history.getSource(), "a newer settings version may exist");
     }
 }

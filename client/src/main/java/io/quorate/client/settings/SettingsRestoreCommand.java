@@ -9,11 +9,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Brings an earlier version back. */
+/** Restores an earlier version of the cluster-wide settings. */
 @Command(
         name = "restore",
         sortOptions = false,
-        description = "Makes an earlier version of the settings the next one; 0 sets nothing any more.",
+        description = "Restore an earlier settings version as a new version. Version 0 removes all cluster-wide settings.",
         footer = "  clusterctl settings restore 3")
 final class SettingsRestoreCommand implements Callable<Integer> {
     private final Invocation invocation;
@@ -21,7 +21,7 @@ final class SettingsRestoreCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "VERSION", description = "Its number in 'clusterctl settings history'.")
+    @Parameters(paramLabel = "VERSION", description = "Version number from 'clusterctl settings history'.")
     private long version;
 
     @Mixin

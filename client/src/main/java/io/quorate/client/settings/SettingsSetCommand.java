@@ -14,13 +14,13 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Changes single settings. */
+/** Changes individual cluster-wide settings. */
 @Command(
         name = "set",
         sortOptions = false,
         description = {
-            "Changes PostgreSQL's settings on all nodes. Every server tries them first.",
-            "What PostgreSQL takes over only at a start waits for that: 'clusterctl settings show'."
+            "Change cluster-wide PostgreSQL settings. Every server validates them first.",
+            "Parameters that require a restart stay pending until then; see 'clusterctl settings show'."
         },
         footer = {
             "  clusterctl settings set work_mem=16MB",
@@ -33,41 +33,41 @@ final class SettingsSetCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "NAME=VALUE", arity = "0..*", description = "Parameters, such as work_mem=64MB.")
+    @Parameters(paramLabel = "NAME=VALUE", arity = "0..*", description = "Parameters to set, such as work_mem=64MB.")
     private List<String> assignments = new ArrayList<>();
 
-    @Option(names = "--reset", paramLabel = "NAME", description = "Back to what each node's own file says.")
+    @Option(names = "--reset", paramLabel = "NAME", description = "Remove a parameter, so that each node's own configuration applies again.")
     private List<String> resets = new ArrayList<>();
 
     @Option(
             names = "--add-hba",
             paramLabel = "LINE",
-            description = "A line of pg_hba.conf for clients, such as 'host all report 10.0.0.0/8 scram-sha-256'.")
+            description = "Add a pg_hba.conf rule, such as 'host all report 10.0.0.0/8 scram-sha-256'.")
     private List<String> newLines = new ArrayList<>();
 
-    @Option(names = "--remove-hba", paramLabel = "LINE", description = "One of those lines, as 'settings show' has it.")
+    @Option(names = "--remove-hba", paramLabel = "LINE", description = "Remove a pg_hba.conf rule, written as in 'settings show'.")
     private List<String> oldLines = new ArrayList<>();
 
     @Option(
             names = "--add-ident",
             paramLabel = "LINE",
             description =
-                    "A line of pg_ident.conf: MAP SYSTEM-USER DATABASE-USER. Lines of pg_hba.conf name it as map=MAP.")
+                    "Add a pg_ident.conf line: MAP SYSTEM-USER DATABASE-USER. A pg_hba.conf rule refers to it with map=MAP.")
     private List<String> newIdentLines = new ArrayList<>();
 
-    @Option(names = "--remove-ident", paramLabel = "LINE", description = "One of those lines, without the word ident.")
+    @Option(names = "--remove-ident", paramLabel = "LINE", description = "Remove a pg_ident.conf line, written without the word ident.")
     private List<String> oldIdentLines = new ArrayList<>();
 
     @Option(
             names = "--add-slot",
             paramLabel = "SLOT",
             description = {
-                "A replication slot that every next primary has, too:",
-                "NAME, or NAME:DATABASE:PLUGIN for a logical one."
+                "Add a replication slot that survives a failover:",
+                "NAME, or NAME:DATABASE:PLUGIN for a logical slot."
             })
     private List<String> newSlots = new ArrayList<>();
 
-    @Option(names = "--remove-slot", paramLabel = "NAME", description = "One of those; it is dropped.")
+    @Option(names = "--remove-slot", paramLabel = "NAME", description = "Remove a replication slot from the settings and drop it.")
     private List<String> oldSlots = new ArrayList<>();
 
     @Mixin
@@ -83,7 +83,7 @@ final class SettingsSetCommand implements Callable<Integer> {
                 .allMatch(List::isEmpty)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "nothing to set, expected NAME=VALUE, --reset, or one of --add-... and --remove-...");
+                    "no change specified: expected NAME=VALUE, --reset, or an --add-... or --remove-... option");
         }
         try (ClusterClient client = invocation.connect()) {
             return new SettingsChange(invocation, spec.commandLine(), options)

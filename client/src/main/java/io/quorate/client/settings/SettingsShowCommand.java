@@ -15,13 +15,13 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Shows what is set on all nodes, and what each node made of it. */
+/** Shows the cluster-wide settings and their state on each node. */
 @Command(
         name = "show",
         sortOptions = false,
         description = {
-            "Shows PostgreSQL's settings that are the same on all nodes, which version each",
-            "server has, and what it takes over when it is started the next time."
+            "Show the cluster-wide PostgreSQL settings, the version that each server has",
+            "applied, and the parameters that are pending a restart."
         },
         footer = "  clusterctl settings show")
 final class SettingsShowCommand implements Callable<Integer> {
@@ -50,6 +50,6 @@ final class SettingsShowCommand implements Callable<Integer> {
                         : new TreeMap<>();
         SettingsText text = new SettingsText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
         invocation.result(() -> text.showJson(last, nodes), () -> text.show(last, nodes));
-        return invocation.confirmed(history.getSource(), "there may be later settings");
+        return invocation.confirmed(history.getSource(), "a newer settings version may exist");
     }
 }

@@ -18,14 +18,18 @@ import java.util.Set;
 import java.util.function.LongFunction;
 
 /**
- * What {@code clusterctl settings} shows: PostgreSQL's settings on all nodes, and what each node made of them.
+ * Formats the output of {@code clusterctl settings}: the cluster-wide settings and their state on each node.
  *
- * @param clock how a time is told, given in milliseconds since 1970
+ * @param clock formats a time given in milliseconds since the Unix epoch
  */
 public record SettingsText(Style style, LongFunction<String> clock) {
-    private static final String NOTHING = "nothing is set for all nodes: each has what its own files say\n";
+    private static final String NOTHING = "there are no cluster-wide settings: each node uses its own configuration files\n";
 
-    /** @param nodes what the agents told, by name */
+    /**
+     * Returns the settings of a version, followed by their state on each node.
+     *
+     * @param nodes the agents' reports, by node name
+     */
     public String show(SettingsVersion version, Map<String, NodeAnswer> nodes) {
         StringBuilder text = new StringBuilder();
         SettingsDraft draft = SettingsDraft.of(version);
@@ -52,7 +56,7 @@ public record SettingsText(Style style, LongFunction<String> clock) {
                         new TextTable.Cell(
                                 reply.map(each -> Long.toString(each.getServer().getSettingsVersion()))
                                         .orElse("-")),
-                        new TextTable.Cell(reply.map(SettingsText::pending).orElse("not known"))));
+                        new TextTable.Cell(reply.map(SettingsText::pending).orElse("unknown"))));
             }
         });
         return table.render();
@@ -68,7 +72,7 @@ public record SettingsText(Style style, LongFunction<String> clock) {
                 && done.value().getWitness();
     }
 
-    /** With a server that answered. */
+    /** Returns the agent's report if its PostgreSQL server responded. */
     private static Optional<CheckNodeReply> answered(NodeAnswer answer) {
         return answer.outcome() instanceof Outcome.Done<CheckNodeReply> done
                         && done.value().hasServer()
@@ -76,7 +80,7 @@ public record SettingsText(Style style, LongFunction<String> clock) {
                 : Optional.empty();
     }
 
-    /** Names of the nodes whose server answers and has an older version. */
+    /** Returns the names of the nodes whose server responds and has an older settings version. */
     public static List<String> behind(long version, Map<String, NodeAnswer> nodes) {
         return nodes.entrySet().stream()
                 .filter(node -> answered(node.getValue())
@@ -86,7 +90,7 @@ public record SettingsText(Style style, LongFunction<String> clock) {
                 .toList();
     }
 
-    /** Lines as {@code diff} prints them. */
+    /** Returns the removed and added lines in the style of {@code diff}. */
     public String difference(SettingsDifference difference) {
         StringBuilder text = new StringBuilder();
         difference.removed().forEach(line -> text.append(style.red("- " + line)).append('\n'));
@@ -94,15 +98,19 @@ public record SettingsText(Style style, LongFunction<String> clock) {
         return difference.isNone() ? "no difference\n" : text.toString();
     }
 
-    /** What a change came to. */
+    /** Returns the result of a settings change. */
     public String changed(
             SettingsVersion version, boolean isDryRun, SettingsDifference difference, Map<String, NodeAnswer> nodes) {
         return isDryRun
-                ? difference(difference) + "every server that answers would take this; nothing was changed\n"
-                : difference(difference) + "version " + version.getNumber() + " holds\n\n" + table(nodes);
+                ? difference(difference) + "every responding server would accept these settings; nothing was changed\n"
+                : difference(difference) + "version " + version.getNumber() + " is now in effect\n\n" + table(nodes);
     }
 
-    /** @param versions oldest first */
+    /**
+     * Returns the settings history as a table.
+     *
+     * @param versions the retained versions, oldest first
+     */
     public String history(List<SettingsVersion> versions) {
         if (versions.isEmpty()) {
             return NOTHING;
@@ -120,7 +128,10 @@ public record SettingsText(Style style, LongFunction<String> clock) {
         return table.render();
     }
 
-    /** Of the oldest version that is kept nobody can say any more what it changed. */
+    /**
+     * Returns the names of the settings that a version changed. They are unknown for the oldest retained version, whose
+     * predecessor is gone.
+     */
     private static List<String> topics(SettingsVersion before, SettingsVersion version) {
         boolean isKnown = version.getNumber() == before.getNumber() + 1;
         return isKnown

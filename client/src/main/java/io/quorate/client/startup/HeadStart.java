@@ -16,49 +16,54 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 
 /**
- * Has another processor make ready what the first call needs, while the caller reads its arguments and its access file. Most of a short command's
- * time goes into what the JDK and gRPC do once, at their first use, and they would do one thing after the other. Nothing here is connected or kept,
- * and no call waits for it: what is late or fails is done by the call that needs it, which also tells of the failure.
+ * Warms up the JDK and gRPC on background threads while the caller parses its arguments and reads its client
+ * certificate file. A short command spends most of its time on one-time initialization, which would otherwise run
+ * sequentially. This class opens no connection and keeps no result, and no call waits for it. If a warm-up step is late
+ * or fails, the call that needs it does the work itself and reports any failure.
  */
 public final class HeadStart {
     private HeadStart() {}
 
     /**
-     * For a process that is about to ask agents. Uses no cryptography: its providers may be chosen meanwhile.
+     * Starts the warm-up for a process that is about to call agents. It uses no cryptography, so the caller may select
+     * security providers in the meantime.
      *
-     * @param isTls whether it will do so by TLS
+     * @param isTls whether the calls will use TLS
      */
     public static void forCalls(boolean isTls) {
         begin("head-start-calls", () -> prepareCalls(isTls));
     }
 
-    /** For TLS, once the providers of cryptography are chosen. */
+    /** Starts the warm-up for TLS. Call this after the security providers have been selected. */
     public static void forKeys() {
         begin("head-start-keys", HeadStart::makeKey);
     }
 
-    /** @return what was made, which is of no use */
+    /** Triggers the one-time initialization that the first call needs. The returned objects are not used. */
     static List<Object> prepareCalls(boolean isTls) throws IOException {
-        // The JDK's library for networks is loaded with the first socket.
+        // Creating the first socket loads the JDK's native network library.
         new Socket().close();
         return List.of(
-                // gRPC names its threads so, for which the JDK reads how numbers are written.
+                // gRPC formats its thread names this way, which makes the JDK load its number formatting data.
                 String.format(Locale.ROOT, "%d", 0),
                 ClusterServiceGrpc.getGetStatusMethod(),
                 NameResolverRegistry.getDefaultRegistry(),
                 LoadBalancerRegistry.getDefaultRegistry(),
-                // A handshake names its server, for which the JDK reads tables of Unicode.
+                // A TLS handshake sends the server name, which makes the JDK load its Unicode tables.
                 isTls ? IDN.toASCII("quorate") : "");
     }
 
-    /** The first key takes far longer than those that follow: the arithmetic is compiled meanwhile, and later JDKs fill a table for the curve. */
+    /**
+     * Generates a throwaway key pair. The first key takes much longer than later ones, because the arithmetic is
+     * compiled meanwhile and newer JDKs precompute a table for the curve.
+     */
     static KeyPair makeKey() throws GeneralSecurityException {
         KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
         keys.initialize(new ECGenParameterSpec("secp256r1"));
         return keys.generateKeyPair();
     }
 
-    /** The task keeps a failure to itself. */
+    /** Runs the work on a daemon thread. The FutureTask swallows any failure. */
     private static void begin(String name, Callable<?> work) {
         Thread thread = new Thread(new FutureTask<>(work), name);
         thread.setDaemon(true);

@@ -14,11 +14,18 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
-/** An agent in this process, on a free port of the loopback interface, that tells of a cluster that does not exist. */
+/**
+ * A fake agent for the training run that creates the class data archive. It runs in this process on a free loopback
+ * port, and reports the status of a fictitious cluster.
+ */
 public final class RehearsalAgent implements AutoCloseable {
     private final Server server;
 
-    /** @param status what it answers when it is asked how the cluster is */
+    /**
+     * Starts the fake agent.
+     *
+     * @param status the cluster status that it returns
+     */
     public RehearsalAgent(ClusterStatus status) throws IOException {
         server = OkHttpServerBuilder.forPort(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), InsecureServerCredentials.create())

@@ -21,7 +21,10 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLServerSocket;
 
-/** TLS before a {@link RehearsalAgent}, and an access file for it; both are good for nothing else. Each connection is passed on as it is. */
+/**
+ * A TLS proxy in front of a {@link RehearsalAgent}, with a matching client certificate file. Both are meant only for
+ * the training run. Each connection is forwarded unchanged.
+ */
 public final class RehearsalTls implements AutoCloseable {
     private static final String PASSWORD = "rehearsal";
     private static final long LONGEST_KEYTOOL_SECONDS = 60;
@@ -29,13 +32,17 @@ public final class RehearsalTls implements AutoCloseable {
     private final SSLServerSocket socket;
     private final Endpoint agent;
 
-    /** @param directory for the files, which the caller removes */
+    /**
+     * Creates the certificate and starts the proxy.
+     *
+     * @param directory the directory for the generated files, which the caller must remove
+     */
     public RehearsalTls(Endpoint agent, Path directory) throws IOException {
         this.agent = agent;
         try {
             Files.writeString(accessFile(directory), accessText(directory));
         } catch (GeneralSecurityException e) {
-            throw new IOException("keytool has made a key that cannot be read", e);
+            throw new IOException("could not read the key that keytool generated", e);
         }
         Access access = Access.read(accessFile(directory));
         this.socket = (SSLServerSocket)
@@ -55,7 +62,10 @@ public final class RehearsalTls implements AutoCloseable {
         return new Endpoint(InetAddress.getLoopbackAddress().getHostAddress(), socket.getLocalPort());
     }
 
-    /** One certificate is the person's, the node's and the authority's. The JDK makes such a thing with a program only. */
+    /**
+     * Returns the text of a client certificate file in which one certificate serves as user, node and CA certificate.
+     * It is generated with keytool, because the JDK has no API for that.
+     */
     private static String accessText(Path directory) throws IOException, GeneralSecurityException {
         Path store = directory.resolve("keys.p12");
         Process keytool = new ProcessBuilder(keytool(store))
@@ -64,11 +74,11 @@ public final class RehearsalTls implements AutoCloseable {
                 .start();
         try {
             if (!keytool.waitFor(LONGEST_KEYTOOL_SECONDS, TimeUnit.SECONDS) || keytool.exitValue() != 0) {
-                throw new IOException("keytool has made no key: " + Files.readString(directory.resolve("keytool.log")));
+                throw new IOException("keytool could not generate a key: " + Files.readString(directory.resolve("keytool.log")));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while keytool made a key", e);
+            throw new IOException("interrupted while keytool was generating a key", e);
         }
         KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD.toCharArray());
         Key key = keys.getKey("own", PASSWORD.toCharArray());
@@ -126,7 +136,10 @@ public final class RehearsalTls implements AutoCloseable {
         }
     }
 
-    /** The end of a connection is an exception, too: nobody needs to know. */
+    /**
+     * Runs the work on a daemon thread. An IOException is not reported, because closing a connection normally causes
+     * one.
+     */
     private static void start(Work work) {
         Thread thread = new Thread(() -> {
             try {

@@ -3,14 +3,22 @@ package io.quorate.client.status;
 import io.quorate.proto.v1.NumberedDecision;
 import java.util.List;
 
-/** Which decisions tell how the present epoch came about: those before its grant, and the first ones in it. Pure. */
+/**
+ * Selects the decisions that explain how the current epoch began: the last ones before its grant, and the first ones in
+ * it. This class has no side effects.
+ */
 public final class ChangeOfPrimary {
     private static final int BEFORE = 8;
     private static final int AFTER = 12;
 
     private ChangeOfPrimary() {}
 
-    /** @param decisions oldest first; a decision carries the epoch that was the last one when it was made, a grant the one before its own */
+    /**
+     * Returns the decisions around the start of the current epoch.
+     *
+     * @param decisions all decisions, oldest first. Each carries the epoch that was current when it was made, so a
+     *     grant carries the epoch before its own.
+     */
     public static List<NumberedDecision> of(List<NumberedDecision> decisions) {
         if (decisions.isEmpty()) {
             return List.of();

@@ -11,19 +11,20 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What applications connect with: all data nodes, of which the driver takes the one that fits. It stays the same when the primary changes.
+ * Builds a connection string that lists all data nodes, from which the driver selects a suitable one. The string stays
+ * valid when the primary changes.
  *
- * @param isReadOnly prefer a standby; else only the primary will do
+ * @param isReadOnly true to prefer a standby; false to require the primary
  */
 public record ConnectionUri(Optional<String> database, Optional<String> user, boolean isReadOnly) {
     private static final String UNRESERVED = "-._~";
     /**
-     * For each host in turn. A lost one answers nothing, and libpq would wait for it as long as the kernel does, some two minutes; a busy
-     * one has to have the time to let somebody in.
+     * The connection timeout for each host. A failed host does not respond, and libpq would otherwise wait for the
+     * kernel's timeout of about two minutes. The value must still leave a busy server time to accept the connection.
      */
     private static final int CONNECT_SECONDS = 5;
 
-    /** host:port of each PostgreSQL, as the cluster has recorded it: an IPv6 address stands in brackets. */
+    /** Returns the recorded host:port of each PostgreSQL server. IPv6 addresses are in brackets. */
     public static List<String> hosts(ClusterStatus status) {
         return status.getMembersList().stream()
                 .filter(member -> member.getMember().getKind() == MemberKind.MEMBER_KIND_DATA)
@@ -32,19 +33,19 @@ public record ConnectionUri(Optional<String> database, Optional<String> user, bo
                 .toList();
     }
 
-    /** For psql and everything else that is built on libpq (manual, section 34.1.1.2). */
+    /** Returns a URI for psql and other libpq clients (PostgreSQL manual, section 34.1.1.2). */
     public String libpq(ClusterStatus status) {
         return "postgresql://" + user.map(name -> encoded(name) + "@").orElse("") + place(status)
                 + (isReadOnly ? "?target_session_attrs=prefer-standby" : "?target_session_attrs=read-write")
                 + "&connect_timeout=" + CONNECT_SECONDS;
     }
 
-    /** For PostgreSQL's JDBC driver. */
+    /** Returns a URL for the PostgreSQL JDBC driver. */
     public String jdbc(ClusterStatus status) {
         List<String> parameters = new ArrayList<>();
         if (isReadOnly) {
             parameters.add("targetServerType=preferSecondary");
-            // Else every reader would end on the first standby.
+            // Without load balancing, every reader would connect to the first standby.
             parameters.add("loadBalanceHosts=true");
         } else {
             parameters.add("targetServerType=primary");
@@ -55,7 +56,7 @@ public record ConnectionUri(Optional<String> database, Optional<String> user, bo
         return "jdbc:postgresql://" + place(status) + "?" + String.join("&", parameters);
     }
 
-    /** One JSON object. */
+    /** Returns the connection string and its hosts as a JSON object. */
     public static String json(ClusterStatus status, String uri) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("uri", uri);
@@ -68,7 +69,7 @@ public record ConnectionUri(Optional<String> database, Optional<String> user, bo
                 + database.map(ConnectionUri::encoded).orElse("");
     }
 
-    /** Both drivers decode percent signs, and read a plus sign differently. */
+    /** Percent-encodes the text. Both drivers decode percent escapes, but they interpret a plus sign differently. */
     private static String encoded(String text) {
         StringBuilder encoded = new StringBuilder();
         for (byte each : text.getBytes(UTF_8)) {

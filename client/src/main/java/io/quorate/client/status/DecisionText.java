@@ -14,15 +14,16 @@ import java.util.Set;
 import java.util.function.LongFunction;
 
 /**
- * What was decided: {@code clusterctl events} in lines, {@code clusterctl explain} with the facts.
+ * Formats decisions from the event log: one per line for {@code clusterctl events}, and with their facts for
+ * {@code clusterctl explain}.
  *
- * @param clock how a time is told, given in milliseconds since 1970
+ * @param clock formats a time given in milliseconds since the Unix epoch
  */
 public record DecisionText(Style style, LongFunction<String> clock) {
     private static final List<String> HEADINGS = List.of("NO", "TIME", "NODE", "EPOCH", "RULE", "WHAT");
-    private static final String NOTHING = "nothing has been decided yet\n";
+    private static final String NOTHING = "no events have been recorded yet\n";
 
-    /** Lines under headings, each ended by a line feed. */
+    /** Returns the decisions as a table with headings. Each line ends with a line feed. */
     public String table(List<NumberedDecision> decisions) {
         if (decisions.isEmpty()) {
             return NOTHING;
@@ -32,7 +33,7 @@ public record DecisionText(Style style, LongFunction<String> clock) {
         return table.render();
     }
 
-    /** The same without headings, for what comes later. */
+    /** Returns the table rows without headings, for events that are printed later. */
     public String lines(List<NumberedDecision> decisions) {
         String table = table(decisions);
         return table.substring(table.indexOf('\n') + 1);
@@ -49,7 +50,7 @@ public record DecisionText(Style style, LongFunction<String> clock) {
                 new Cell(what(decision)));
     }
 
-    /** Each decision with what it rested on. */
+    /** Returns each decision followed by the facts that it was based on. */
     public String story(List<NumberedDecision> decisions) {
         if (decisions.isEmpty()) {
             return NOTHING;
@@ -79,10 +80,10 @@ public record DecisionText(Style style, LongFunction<String> clock) {
 
     private static String what(LoggedDecision decision) {
         return decision.getWhat()
-                + (decision.getRequestedBy().isEmpty() ? "" : ", asked by " + decision.getRequestedBy());
+                + (decision.getRequestedBy().isEmpty() ? "" : ", requested by " + decision.getRequestedBy());
     }
 
-    /** An array of decisions. */
+    /** Returns the decisions as a JSON array. */
     public String json(List<NumberedDecision> decisions) {
         return JsonText.of(json -> json.array(array -> {
             for (NumberedDecision decision : decisions) {

@@ -17,11 +17,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Lists what was decided. */
+/** Lists the cluster's event log. */
 @Command(
         name = "events",
         sortOptions = false,
-        description = "Lists what the agents decided and operators asked for, the oldest first.",
+        description = "List the decisions of the agents and the requests of operators, oldest first.",
         footer = {"  clusterctl events --last 100", "  clusterctl events --follow"})
 public final class EventsCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -32,14 +32,14 @@ public final class EventsCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--follow", description = "Go on with what is decided from now on, until interrupted.")
+    @Option(names = "--follow", description = "Keep printing new events until interrupted.")
     private boolean follows;
 
     @Option(
             names = "--last",
             paramLabel = "COUNT",
             defaultValue = "30",
-            description = "How many to begin with (standard: 30); 0: all that are kept.")
+            description = "Number of recent events to show; 0 shows all retained events. Default: 30.")
     private int last;
 
     public EventsCommand(Invocation invocation) {
@@ -49,7 +49,7 @@ public final class EventsCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (last < 0) {
-            throw new ParameterException(spec.commandLine(), "--last is " + last + ", expected 0 or more");
+            throw new ParameterException(spec.commandLine(), "invalid value \"" + last + "\" for --last: expected 0 or more");
         }
         try (ClusterClient client = invocation.connect()) {
             Outcome<DecisionLog> first = client.decisions(0, invocation.timeout(TIMEOUT));
@@ -68,7 +68,10 @@ public final class EventsCommand implements Callable<Integer> {
         return invocation.confirmed(log.getSource(), "later decisions may be missing");
     }
 
-    /** Ends when the thread is interrupted, or nobody reads stdout any more. A moment without an answer is none without an event. */
+    /**
+     * Prints new events until the thread is interrupted or stdout is closed. A failed poll loses no events, because the
+     * next poll resumes after the last event number.
+     */
     private void follow(ClusterClient client, DecisionLog seen) {
         long after = lastNumber(seen, 0);
         try {

@@ -17,14 +17,17 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Says why: why there is this primary, why something was decided, why a node would not be the next primary. */
+/**
+ * Explains how the current primary was chosen, why a decision was made, or why a node would not become the next
+ * primary.
+ */
 @Command(
         name = "explain",
         sortOptions = false,
         description = {
-            "Tells which rule decided on which facts.",
-            "Without an argument: how the present primary came to be. With the number of an event: that decision.",
-            "why-not NODE: whether it would be chosen if the primary were lost now, and if not, why."
+            "Show which rule made a decision, and on which facts.",
+            "Without an argument, explain how the current primary was chosen. With an event number, explain that decision.",
+            "With why-not NODE, show whether the node would be promoted if the primary failed now, and if not, why."
         },
         footer = {"  clusterctl explain", "  clusterctl explain why-not n3"})
 public final class ExplainCommand implements Callable<Integer> {
@@ -36,10 +39,10 @@ public final class ExplainCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "EVENT|why-not", description = "A number, or why-not.")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "EVENT|why-not", description = "An event number, or why-not.")
     private @Nullable String subject;
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "With why-not: the node.")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "The node to explain, with why-not.")
     private @Nullable String node;
 
     public ExplainCommand(Invocation invocation) {
@@ -50,7 +53,7 @@ public final class ExplainCommand implements Callable<Integer> {
     public Integer call() {
         boolean isAboutNode = WHY_NOT.equals(subject);
         if (isAboutNode != (node != null)) {
-            throw wrong(isAboutNode ? "why-not needs the name of a node" : "'" + node + "' is one argument too many");
+            throw wrong(isAboutNode ? "why-not requires a node name" : "unexpected argument '" + node + "'");
         }
         long number = subject == null || isAboutNode ? 0 : number(subject);
         try (ClusterClient client = invocation.connect()) {
@@ -64,7 +67,7 @@ public final class ExplainCommand implements Callable<Integer> {
 
     private ExitCode tell(NodeExplanation explanation) {
         invocation.result(() -> ExplanationText.json(explanation), () -> ExplanationText.text(explanation));
-        return invocation.confirmed(explanation.getSource(), "it may be different by now");
+        return invocation.confirmed(explanation.getSource(), "the explanation may be out of date");
     }
 
     private ExitCode tell(DecisionLog log, long number) {
@@ -73,7 +76,7 @@ public final class ExplainCommand implements Callable<Integer> {
                 ? ChangeOfPrimary.of(all)
                 : all.stream().filter(each -> each.getNumber() == number).toList();
         if (wanted.isEmpty() && number != 0) {
-            invocation.progress("clusterctl: there is no event " + number + kept(all));
+            invocation.progress("clusterctl: event " + number + " does not exist" + kept(all));
             return ExitCode.USAGE;
         }
         DecisionText text = new DecisionText(invocation.style(), TimeOfDay.clock(invocation.isForPrograms()));
@@ -83,14 +86,13 @@ public final class ExplainCommand implements Callable<Integer> {
 
     private static String kept(List<NumberedDecision> all) {
         return all.isEmpty()
-                ? ": none has been recorded yet"
-                : ", kept are " + all.get(0).getNumber() + " to "
-                        + all.get(all.size() - 1).getNumber();
+                ? ": no events have been recorded yet"
+                : ": the retained events are " + all.get(0).getNumber() + " to " + all.get(all.size() - 1).getNumber();
     }
 
     private long number(String text) {
         if (!text.matches("[1-9][0-9]{0,17}")) {
-            throw wrong("'" + text + "' is neither the number of an event nor " + WHY_NOT);
+            throw wrong("invalid value \"" + text + "\" for EVENT: expected an event number or " + WHY_NOT);
         }
         return Long.parseLong(text);
     }

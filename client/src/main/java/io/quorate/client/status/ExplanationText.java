@@ -3,15 +3,17 @@ package io.quorate.client.status;
 import io.quorate.client.output.JsonText;
 import io.quorate.proto.v1.NodeExplanation;
 
-/** {@code clusterctl explain why-not}: whether a node would be the next primary. */
+/**
+ * Formats the output of {@code clusterctl explain why-not}, which says whether a node would become the next primary.
+ */
 public final class ExplanationText {
     private ExplanationText() {}
 
-    /** Lines, each ended by a line feed. */
+    /** Returns the explanation as text. Each line ends with a line feed. */
     public static String text(NodeExplanation explanation) {
         StringBuilder text = new StringBuilder(explanation.getNode())
                 .append(explanation.getWouldBeChosen() ? " would" : " would not")
-                .append(" be chosen if the primary were lost now:\n");
+                .append(" be promoted if the primary failed now:\n");
         explanation
                 .getReasonsList()
                 .forEach(reason -> text.append("  ").append(reason).append('\n'));

@@ -8,11 +8,11 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Lists the promotions. */
+/** Lists the promotion history. */
 @Command(
         name = "history",
         sortOptions = false,
-        description = "Lists every promotion with its epoch, timeline, reason and loss, the oldest first.",
+        description = "List every promotion with its epoch, timeline, reason and data loss, oldest first.",
         footer = "  clusterctl history")
 public final class HistoryCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);

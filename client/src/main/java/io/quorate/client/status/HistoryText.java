@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** {@code clusterctl history}: every promotion, the oldest first. */
+/** Formats the output of {@code clusterctl history}, oldest promotion first. */
 public final class HistoryText {
     private static final List<String> HEADINGS =
             List.of("EPOCH", "NO", "PRIMARY", "TL", "FROM", "FORK LSN", "LOST", "REASON");
@@ -28,7 +28,7 @@ public final class HistoryText {
 
     private HistoryText() {}
 
-    /** One line; none before the first promotion. */
+    /** Returns one line about the last change of primary, or an empty string before the first promotion. */
     static String lastChange(List<EpochBegin> epochs, Style style) {
         if (epochs.isEmpty()) {
             return "";
@@ -45,7 +45,10 @@ public final class HistoryText {
                 : "last change of primary: " + change + loss(last, style) + "\n";
     }
 
-    /** An epoch of the same primary that cost nothing does not hide the change before it. */
+    /**
+     * Returns true if the epoch counts as a change of primary. A new epoch on the same primary without any loss does
+     * not, so that it does not hide the change before it.
+     */
     private static boolean isChange(EpochBegin epoch) {
         boolean isSame = epoch.before().equals(Optional.of(epoch.promotion().getHolder()));
         return epoch.loss() != EpochBegin.Loss.FIRST && (!isSame || epoch.loss() != EpochBegin.Loss.NOTHING);
@@ -65,13 +68,13 @@ public final class HistoryText {
         return switch (epoch.loss()) {
             case FIRST -> "";
             case NOTHING -> "; no acknowledged write was lost";
-            case UNACKNOWLEDGED -> "; no acknowledged write was lost (" + bytes + " of other WAL given up)";
-            case NOT_KNOWN -> "; " + style.yellow("whether writes were lost is not known");
+            case UNACKNOWLEDGED -> "; no acknowledged write was lost (" + bytes + " of unacknowledged WAL was discarded)";
+            case NOT_KNOWN -> "; " + style.yellow("it is unknown whether writes were lost");
             case WRITES -> "; " + style.red("at least " + bytes + " of WAL were lost");
         };
     }
 
-    /** Lines, each ended by a line feed. */
+    /** Returns the promotions as a table. Each line ends with a line feed. */
     public static String table(ClusterHistory history, Style style) {
         if (history.getPromotionsCount() == 0) {
             return "cluster " + history.getCluster() + ": no promotion yet\n";
@@ -96,7 +99,7 @@ public final class HistoryText {
                 new Cell(promotion.getReason()));
     }
 
-    /** An array of promotions. */
+    /** Returns the promotions as a JSON array. */
     public static String json(ClusterHistory history) {
         return JsonText.of(json -> json.array(promotions -> {
             for (int i = 0; i < history.getPromotionsCount(); i++) {

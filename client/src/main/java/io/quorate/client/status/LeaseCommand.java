@@ -9,11 +9,11 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** Shows the arithmetic of the lease. */
+/** Shows the timing calculation that makes the lease safe. */
 @Command(
         name = "lease",
         sortOptions = false,
-        description = "Shows the lease's arithmetic with its inputs, node by node, and whether it holds.",
+        description = "Show the lease timing calculation with its inputs for each node, and whether the lease is safe.",
         footer = "  clusterctl lease")
 public final class LeaseCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -36,7 +36,7 @@ public final class LeaseCommand implements Callable<Integer> {
     private ExitCode tell(ClusterStatus status) {
         invocation.result(() -> LeaseText.json(status), () -> LeaseText.table(status, invocation.style()));
         if (status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
-            invocation.progress("clusterctl: no majority confirmed this: the lease may have changed hands");
+            invocation.progress("clusterctl: this result was not confirmed by a majority: another node may hold the lease by now");
             return ExitCode.NO_QUORUM;
         }
         boolean holds = status.getMembersList().stream()

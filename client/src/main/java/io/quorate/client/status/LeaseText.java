@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** {@code clusterctl lease}: the arithmetic of the lease with its inputs, node by node, and whether it holds. */
+/**
+ * Formats the output of {@code clusterctl lease}: the lease timing calculation with its inputs for each node, and
+ * whether the lease is safe.
+ */
 public final class LeaseText {
     private static final List<String> HEADINGS = List.of(
             "NODE",
@@ -36,14 +39,14 @@ public final class LeaseText {
 
     private LeaseText() {}
 
-    /** Lines, each ended by a line feed. */
+    /** Returns a summary and a table of the nodes. Each line ends with a line feed. */
     public static String table(ClusterStatus status, Style style) {
         TextTable table = new TextTable(HEADINGS, RIGHT);
         status.getMembersList().forEach(member -> table.add(row(status, member, style)));
         return header(status) + "\n" + table.render();
     }
 
-    /** The node itself tells its figures: there are none of a witness, nor of a node out of reach. */
+    /** Returns the lease statistics that the member reported, or empty for a witness or an unreachable node. */
     public static Optional<LeaseFigures> figures(MemberStatus member) {
         boolean isThere = member.getReachable()
                 && member.hasStatus()
@@ -54,7 +57,7 @@ public final class LeaseText {
     private static String header(ClusterStatus status) {
         String drift = figuresOfAny(status)
                 .map(figures -> String.format(Locale.ROOT, "%.1f %%", 100 * figures.getDriftBoundPpm() / MILLION))
-                .orElse("not known");
+                .orElse("unknown");
         return "lease: " + Durations.formatSeconds(status.getSettings().getLeaseDurationMs()) + ", renewed every "
                 + Durations.formatSeconds(status.getSettings().getRenewalIntervalMs()) + "; margin "
                 + Durations.formatSeconds(status.getSettings().getLeaseMarginMs())
@@ -91,10 +94,10 @@ public final class LeaseText {
 
     private static Cell verdict(MemberStatus member, Optional<LeaseFigures> figures, Style style) {
         if (member.getMember().getKind() == MemberKind.MEMBER_KIND_WITNESS) {
-            return new Cell("a witness holds none");
+            return new Cell("a witness cannot hold the lease");
         }
         if (figures.isEmpty()) {
-            return new Cell("not known");
+            return new Cell("unknown");
         }
         String obstacle = figures.get().getNotElectable();
         return obstacle.isEmpty() ? new Cell("holds", UnaryOperator.identity()) : new Cell(obstacle, style::red);
@@ -109,7 +112,7 @@ public final class LeaseText {
                 && status.getLease().getHolder().equals(member.getMember().getName());
     }
 
-    /** One JSON object; what is not known is null. */
+    /** Returns the lease information as a JSON object. Unknown values are null. */
     public static String json(ClusterStatus status) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("holder", status.hasLease() ? status.getLease().getHolder() : null);

@@ -7,7 +7,7 @@ import io.quorate.proto.v1.Problem;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** The problems below the members, each with what to do. */
+/** Formats the problems that are listed below the member table, each with its hint. */
 final class ProblemText {
     private final Style style;
 
@@ -15,7 +15,7 @@ final class ProblemText {
         this.style = style;
     }
 
-    /** Empty when there is none. */
+    /** Returns the sections for problems and notes, or an empty string if there are none. */
     String render(ClusterStatus status) {
         return section("problems", ProblemList.of(status), style::red)
                 + section("notes", ProblemList.notesOf(status), UnaryOperator.identity());

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Shows the cluster, once or until it is interrupted. */
+/** Shows the cluster status, once or repeatedly until interrupted. */
 @Command(
         name = "status",
         sortOptions = false,
-        description = "Shows primary, members, lag, lease, and what is wrong with what to do about it.",
+        description = "Show the primary, the members, their lag, the lease, and any problems with hints.",
         footer = {"  clusterctl status", "  clusterctl status --watch", "  clusterctl status --output json"})
 public final class StatusCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -36,7 +36,7 @@ public final class StatusCommand implements Callable<Integer> {
             paramLabel = "SECONDS",
             fallbackValue = "2",
             converter = DurationConverter.class,
-            description = "Show it again every so many seconds (standard: 2) until interrupted.")
+            description = "Refresh the status at this interval until interrupted. Default: 2s.")
     private @Nullable Duration interval;
 
     public StatusCommand(Invocation invocation) {
@@ -50,7 +50,7 @@ public final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    /** Ends when the thread is interrupted, or nobody reads stdout any more. */
+    /** Shows the status repeatedly, until the thread is interrupted or stdout is closed. */
     private ExitCode watch(ClusterClient client, Duration pause) {
         boolean isScreen = invocation.shell().terminal().stdout();
         ExitCode last = show(client, status -> (isScreen ? HOME_AND_CLEAR : "") + watched(client, status));
@@ -69,7 +69,10 @@ public final class StatusCommand implements Callable<Integer> {
         return new StatusTable(invocation.style(), invocation.width()).render(status);
     }
 
-    /** The history is asked for until it has the present epoch. */
+    /**
+     * Renders the status for {@code --watch}. The promotion history is fetched again only while it lacks the current
+     * epoch.
+     */
     private String watched(ClusterClient client, ClusterStatus status) {
         boolean isKnown = history.stream()
                 .flatMap(known -> known.getPromotionsList().stream())
@@ -82,7 +85,11 @@ public final class StatusCommand implements Callable<Integer> {
         return new StatusTable(invocation.style(), invocation.width()).watched(status, history);
     }
 
-    /** @param text for people; a document is the same with and without {@code --watch} */
+    /**
+     * Fetches and prints the status once.
+     *
+     * @param text renders the table format; JSON and YAML output is the same with and without {@code --watch}
+     */
     private ExitCode show(ClusterClient client, Function<ClusterStatus, String> text) {
         return invocation.report(client.status(invocation.timeoutOfEach(TIMEOUT)), status -> {
             invocation.result(() -> StatusJson.render(status), () -> text.apply(status));

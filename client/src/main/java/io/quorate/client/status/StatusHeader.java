@@ -14,7 +14,7 @@ import io.quorate.proto.v1.Switchover;
 import io.quorate.proto.v1.SwitchoverKind;
 import java.util.Optional;
 
-/** The lines above the members: what holds for the cluster as a whole. */
+/** Formats the lines above the member table, which describe the cluster as a whole. */
 final class StatusHeader {
     private final Style style;
 
@@ -26,13 +26,13 @@ final class StatusHeader {
         return agreed(status) + "\n" + details(status);
     }
 
-    /** All but the first line. */
+    /** Returns all header lines except the first. */
     String details(ClusterStatus status) {
         StringBuilder lines = new StringBuilder();
         lines.append(durability(DurabilitySummary.of(status))).append('\n');
         if (status.getSettings().getEagerFailover()) {
             lines.append("eager failover: on");
-            lines.append(status.getLease().getIsDoubted() ? style.yellow(", and the lease is doubted") : "");
+            lines.append(status.getLease().getIsDoubted() ? style.yellow(", and the lease holder is suspected to have failed") : "");
             lines.append('\n');
         }
         lines.append(lease(status)).append('\n');
@@ -52,7 +52,7 @@ final class StatusHeader {
         return lines.toString();
     }
 
-    /** Who writes, as the agents' page begins. */
+    /** Returns one line that says which node accepts writes, like the first line of the web page. */
     String verdict(ClusterStatus status) {
         WriteAvailability availability = WriteAvailability.of(status);
         return availability.writes() == WriteAvailability.Writes.YES
@@ -70,7 +70,7 @@ final class StatusHeader {
         String primary = status.getPrimary().isEmpty() ? style.red("none") : style.bold(status.getPrimary());
         String paused = Words.isPaused(status.getPause())
                 .map(isPaused -> isPaused ? style.yellow("yes") : "no")
-                .orElse("not known");
+                .orElse("unknown");
         boolean isConfirmed = status.getSource() == StatusSource.STATUS_SOURCE_QUORUM;
         String source = Words.source(status.getSource());
         return "cluster "
@@ -97,10 +97,10 @@ final class StatusHeader {
             return holder + "held without renewals while paused";
         }
         if (!status.hasLeaseRemainingMs()) {
-            return holder + "time left not known";
+            return holder + "remaining time unknown";
         }
         long remaining = status.getLeaseRemainingMs();
-        return holder + (remaining > 0 ? Durations.formatSeconds(remaining) + " left" : "has run out");
+        return holder + (remaining > 0 ? Durations.formatSeconds(remaining) + " left" : "expired");
     }
 
     private String backups(BackupState state) {
@@ -112,7 +112,7 @@ final class StatusHeader {
     private String pause(PauseState pause) {
         String by = pause.getRequestedBy().isEmpty() ? "" : " by " + pause.getRequestedBy();
         String text = pause.getKind() == PauseState.Kind.KIND_RESUMING
-                ? "resuming: automatic actions come back with the holder's next renewal"
+                ? "resuming: automatic actions start again with the lease holder's next renewal"
                 : "paused" + by + ": no automatic failover until 'clusterctl resume'";
         return style.yellow(text);
     }
@@ -120,13 +120,11 @@ final class StatusHeader {
     private static String switchover(Switchover switchover) {
         String kind = switchover.getKind() == SwitchoverKind.SWITCHOVER_KIND_FAILOVER ? "failover" : "switchover";
         String by = switchover.getRequestedBy().isEmpty() ? "" : ", requested by " + switchover.getRequestedBy();
-        return kind + " " + switchover.getId() + " under way: " + orNone(switchover.getFrom()) + " -> "
-                + orNone(switchover.getTo()) + by;
+        return kind + " " + switchover.getId() + " in progress: " + orNone(switchover.getFrom()) + " -> " + orNone(switchover.getTo()) + by;
     }
 
     private static String release(ClusterRelease release) {
-        return (release.getIsFinished() ? "released by " : "being released by ") + release.getRequestedBy()
-                + ", with the data of " + release.getHolder();
+        return (release.getIsFinished() ? "detached by " : "being detached by ") + release.getRequestedBy() + ", with the data of " + release.getHolder();
     }
 
     private static String orNone(String name) {

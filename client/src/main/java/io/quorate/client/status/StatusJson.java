@@ -21,7 +21,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** {@code clusterctl -o json status}. Every field is always there; what is not known is null. */
+/**
+ * Formats the output of {@code clusterctl -o json status}. Every field is always present, and unknown values are null.
+ */
 public final class StatusJson {
     private StatusJson() {}
 
@@ -42,7 +44,7 @@ public final class StatusJson {
         json.field("source", Words.source(status.getSource()));
         json.field("coordinator", Words.orNull(status.getCoordinator()));
         json.field("answered_by", Words.orNull(status.getAnsweredBy()));
-        // Text: most JSON readers round numbers beyond 53 bits.
+        // Written as a string, because most JSON parsers round integers beyond 53 bits.
         json.field("system_identifier", systemIdentifier(status.getSystemIdentifier()));
         json.object("pause", pause -> {
             pause.field("state", Words.pauseState(status.getPause()));

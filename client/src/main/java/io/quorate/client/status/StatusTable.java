@@ -18,7 +18,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** {@code clusterctl status} for people: what the cluster agreed on, its members, and what to do. */
+/**
+ * Formats the table output of {@code clusterctl status}: the cluster summary, the members, and any problems with hints.
+ */
 public final class StatusTable {
     private static final List<String> HEADINGS =
             List.of("NAME", "ROLE", "STATE", "TL", "LSN", "LAG", "UPSTREAM", "ENDPOINT");
@@ -36,7 +38,7 @@ public final class StatusTable {
         this.width = width;
     }
 
-    /** Lines, each ended by a line feed. */
+    /** Returns the status as text. Each line ends with a line feed. */
     public String render(ClusterStatus status) {
         List<MemberView> members =
                 status.getMembersList().stream().map(MemberView::of).toList();
@@ -47,10 +49,10 @@ public final class StatusTable {
     }
 
     /**
-     * For {@code --watch}, in the order of the agents' page: who writes and what the last change has cost, what is wrong, the members, the lease
-     * and backups, the last epochs.
+     * Returns the status for {@code --watch}, in the same order as the web page: the writable node, the last change of
+     * primary with its data loss, the problems, the members, the lease and backups, and the latest epochs.
      *
-     * @param history empty when it could not be had
+     * @param history the promotion history; empty if it could not be fetched
      */
     public String watched(ClusterStatus status, Optional<ClusterHistory> history) {
         List<MemberView> members =
@@ -58,12 +60,13 @@ public final class StatusTable {
         Optional<List<EpochBegin>> epochs =
                 history.map(known -> EpochBegin.of(known, status.getSettings().getDurability()));
         StatusHeader header = new StatusHeader(style);
-        // Without a primary that writes, it would be taken for a word on the present trouble.
+        // Omit the last change while no primary accepts writes, because it would be mistaken for a statement about the
+        // current outage.
         boolean isWritable = status.getSource() == StatusSource.STATUS_SOURCE_QUORUM
                 && WritablePrimary.obstacle(status).isEmpty();
         String change = isWritable
                 ? epochs.map(known -> HistoryText.lastChange(known, style))
-                        .orElse("last change of primary: not known\n")
+                        .orElse("last change of primary: unknown\n")
                 : "";
         return width.fit(header.agreed(status) + "\n" + header.verdict(status) + "\n" + change
                         + new ProblemText(style).render(status))
@@ -115,7 +118,7 @@ public final class StatusTable {
         StringBuilder lines = new StringBuilder();
         for (MemberView member : members) {
             member.operation()
-                    .ifPresent(operation -> lines.append("under way on ")
+                    .ifPresent(operation -> lines.append("in progress on ")
                             .append(member.name())
                             .append(": ")
                             .append(operation)

@@ -11,14 +11,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Tells applications what to connect with. */
+/** Prints a connection string for applications. */
 @Command(
         name = "uri",
         sortOptions = false,
         description = {
-            "Prints a connection string over all data nodes, with which a client finds the writable one.",
-            "It stays the same when the primary changes. The password is not in it: give it by PGPASSWORD, a password"
-                    + " file, or the driver's property."
+            "Print a connection string that lists all data nodes, so that a client can find the primary.",
+            "The string stays valid when the primary changes. It contains no password: use PGPASSWORD, a password" + " file, or the driver's password property."
         },
         footer = {"  clusterctl uri --database shop --user app", "  clusterctl uri --jdbc --read-only"})
 public final class UriCommand implements Callable<Integer> {
@@ -26,18 +25,18 @@ public final class UriCommand implements Callable<Integer> {
 
     private final Invocation invocation;
 
-    @Option(names = "--jdbc", description = "For PostgreSQL's JDBC driver. Standard: for psql and libpq.")
+    @Option(names = "--jdbc", description = "Print a URL for the PostgreSQL JDBC driver. Default: a URI for psql and libpq.")
     private boolean isJdbc;
 
-    @Option(names = "--database", paramLabel = "NAME", description = "Standard: the one that is called as the role.")
+    @Option(names = "--database", paramLabel = "NAME", description = "Database name. Default: the same as the role name.")
     private @Nullable String database;
 
-    @Option(names = "--user", paramLabel = "NAME", description = "The role. Standard: the client's own choice.")
+    @Option(names = "--user", paramLabel = "NAME", description = "Role name. Default: chosen by the client.")
     private @Nullable String user;
 
     @Option(
             names = "--read-only",
-            description = "For reading: a standby, or the primary while there is none. libpq needs version 14 for it.")
+            description = "Connect to a standby, or to the primary if there is no standby. Requires libpq 14 or later.")
     private boolean isReadOnly;
 
     public UriCommand(Invocation invocation) {
@@ -53,10 +52,10 @@ public final class UriCommand implements Callable<Integer> {
         }
     }
 
-    /** Addresses do not change while a cluster runs: what one agent knows is enough. */
+    /** Prints the connection string. No majority is needed, because addresses do not change while a cluster runs. */
     private ExitCode tell(ClusterStatus status) {
         if (ConnectionUri.hosts(status).isEmpty()) {
-            invocation.progress("clusterctl: no agent that answers knows the nodes of cluster " + status.getCluster());
+            invocation.progress("clusterctl: no responding agent knows the nodes of cluster " + status.getCluster());
             return ExitCode.NO_QUORUM;
         }
         ConnectionUri wanted = new ConnectionUri(given(database), given(user), isReadOnly);

@@ -22,25 +22,25 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** Returns when the cluster is in a state, for scripts. */
+/** Waits until the cluster reaches a given state, for use in scripts. */
 @Command(
         name = "wait",
         sortOptions = false,
         description = {
-            "Waits until the cluster is in a state, as a majority of the voters confirms it.",
-            "  healthy           clients can write, every other data node streams, every node is reachable",
-            "  primary[=NODE]    clients can write (on that node)",
-            "  epoch=N           clients can write in epoch N or later: after a failover from epoch N - 1",
-            "  streaming[=NODE]  every data node but the primary streams (that node does)",
-            "  running, paused   automatic actions are on, off",
-            "  quorum            a majority of the voters answers",
-            "What is missing is told on stderr whenever that changes. Exit code 6: not in time."
+            "Wait until a majority of the voters confirms that the cluster is in the given state.",
+            "  healthy           the primary accepts writes, all standbys stream, all nodes are reachable",
+            "  primary[=NODE]    a primary (or that node) accepts writes",
+            "  epoch=N           a primary accepts writes in epoch N or later, as after a failover from N - 1",
+            "  streaming[=NODE]  all standbys are (or that node is) streaming",
+            "  running, paused   automatic actions are enabled, disabled",
+            "  quorum            a majority of the voters responds",
+            "Unmet conditions are printed to stderr whenever they change. The exit code is 6 after a timeout."
         },
         footer = {"  clusterctl wait --for healthy --timeout 5min", "  clusterctl wait --for primary=n2"})
 public final class WaitCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration QUESTION = Duration.ofSeconds(3);
-    private static final List<String> SILENCE = List.of("no agent answers");
+    private static final List<String> SILENCE = List.of("no agent is responding");
 
     private final Invocation invocation;
 
@@ -53,7 +53,7 @@ public final class WaitCommand implements Callable<Integer> {
             required = true,
             converter = StateConverter.class,
             completionCandidates = Names.class,
-            description = "The state, one of those above.")
+            description = "State to wait for, from the list above.")
     private AwaitedState awaited = AwaitedState.parse("healthy");
 
     public WaitCommand(Invocation invocation) {
@@ -73,7 +73,8 @@ public final class WaitCommand implements Callable<Integer> {
         List<String> told = List.of();
         do {
             Look now = look(client, patience);
-            // One that the end broke off may have missed the answers that count.
+            // Ignore an unconfirmed poll that the deadline cut short, because it may have missed the decisive
+            // responses.
             seen = now.isConfirmed() || !patience.left().isZero() ? now : seen;
             if (!seen.missing().isEmpty() && !seen.missing().equals(told)) {
                 told = seen.missing();
@@ -84,7 +85,11 @@ public final class WaitCommand implements Callable<Integer> {
         return seen.missing().isEmpty() ? ExitCode.OK : ExitCode.NOT_REACHED;
     }
 
-    /** @param status empty when no agent answered */
+    /**
+     * The result of one poll.
+     *
+     * @param status the cluster status; empty if no agent responded
+     */
     private record Look(Optional<ClusterStatus> status, List<String> missing) {
         boolean isConfirmed() {
             return status.filter(seen -> seen.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
@@ -102,7 +107,7 @@ public final class WaitCommand implements Callable<Integer> {
     }
 
     private void refuse(String mistake) {
-        throw new ParameterException(spec.commandLine(), "--for: " + mistake);
+        throw new ParameterException(spec.commandLine(), "invalid value for --for: " + mistake);
     }
 
     private void tell(Look last, Timeouts patience) {
@@ -113,14 +118,14 @@ public final class WaitCommand implements Callable<Integer> {
                 () -> text.result(last.status(), last.missing(), elapsed));
     }
 
-    /** What a shell may complete: the states that need no name. */
+    /** The completion candidates, which are the states that need no argument. */
     static final class Names extends Candidates {
         Names() {
             super(List.of("healthy", "primary", "streaming", "running", "paused", "quorum"));
         }
     }
 
-    /** Reads what was typed. */
+    /** Parses the value of {@code --for}. */
     static final class StateConverter implements ITypeConverter<AwaitedState> {
         @Override
         public AwaitedState convert(String text) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What {@code clusterctl wait} says while it waits, and what came of it. */
+/** Formats the progress and the result of {@code clusterctl wait}. */
 public final class WaitText {
     private static final double MS_PER_SECOND = 1_000.0;
 
@@ -18,15 +18,15 @@ public final class WaitText {
         this.awaited = awaited;
     }
 
-    /** One line without a line feed: time since the start, and everything that is missing. */
+    /** Returns one progress line without a line feed, with the elapsed time and all unmet conditions. */
     public static String progress(long elapsedMs, List<String> missing) {
         return String.format(Locale.ROOT, "%7.2f s  %s", elapsedMs / MS_PER_SECOND, String.join("; ", missing));
     }
 
     /**
-     * One line ended by a line feed.
+     * Returns the result as one line that ends with a line feed.
      *
-     * @param missing empty when the state was reached
+     * @param missing the unmet conditions; empty if the state was reached
      */
     public String result(Optional<ClusterStatus> last, List<String> missing, long elapsedMs) {
         String after = awaited.text() + " after " + Durations.formatSeconds(elapsedMs) + ": ";
@@ -40,7 +40,7 @@ public final class WaitText {
         return primary + ", epoch " + status.getEpoch();
     }
 
-    /** One JSON object. */
+    /** Returns the result as a JSON object. */
     public String json(Optional<ClusterStatus> last, List<String> missing, long elapsedMs) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("for", awaited.text());

@@ -11,12 +11,12 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * What the nodes have answered to the check of {@code upgrade-server}.
+ * The combined results of the {@code upgrade-server} check on all nodes.
  *
- * @param obstacles each begins with its node
- * @param warnings each begins with the nodes that have reported it
- * @param unchecked nodes whose agent is too old to run all checks
- * @param returnsTo the data that {@code --back} returns to, if the primary's agent reports them
+ * @param obstacles the reasons that prevent the upgrade, each prefixed with its node
+ * @param warnings the warnings, each prefixed with the nodes that reported it
+ * @param unchecked the nodes whose agent is too old to run all checks
+ * @param returnsTo the data that {@code --back} returns to, if the primary's agent reports it
  */
 public record UpgradeReport(
         List<String> obstacles, List<String> warnings, List<String> unchecked, Optional<RetainedData> returnsTo) {
@@ -26,7 +26,7 @@ public record UpgradeReport(
         unchecked = List.copyOf(unchecked);
     }
 
-    /** A node that did not answer is an obstacle. */
+    /** Combines the nodes' responses. A node that did not respond counts as an obstacle. */
     public static UpgradeReport of(SortedMap<String, Outcome<UpgradeProgress>> answers) {
         List<String> obstacles = new ArrayList<>();
         List<String> unchecked = new ArrayList<>();

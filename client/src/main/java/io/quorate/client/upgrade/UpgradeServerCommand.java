@@ -27,14 +27,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Takes the cluster to another major release of PostgreSQL. */
+/** Upgrades the cluster to another PostgreSQL major version. */
 @Command(
         name = "upgrade-server",
         sortOptions = false,
         description = {
-            "Takes the cluster to a later major release of PostgreSQL, with pg_upgrade on the primary.",
-            "Install its packages on each node first. Nobody can write meanwhile; then the standbys are cloned anew.",
-            "Whatever fails leaves the old data in use. They stay beside the new ones, and --back returns to them."
+            "Upgrade the cluster to a later PostgreSQL major version by running pg_upgrade on the primary.",
+            "Install the new packages on each node first. Writes are unavailable during the upgrade, and the standbys are cloned again afterwards.",
+            "If a step fails, the old data stays in use. After an upgrade, it is retained next to the new data; --back returns to it."
         },
         footer = {"  clusterctl upgrade-server --to 17 --check", "  clusterctl upgrade-server --to 17"})
 public final class UpgradeServerCommand implements Callable<Integer> {
@@ -47,21 +47,21 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--to", paramLabel = "RELEASE", description = "The major release, such as 18.")
+    @Option(names = "--to", paramLabel = "RELEASE", description = "Major version to upgrade to, such as 18.")
     private int release;
 
-    @Option(names = "--check", description = "Only say what speaks against it on each node, as --dry-run does.")
+    @Option(names = "--check", description = "Only report what prevents the upgrade on each node. Equivalent to --dry-run.")
     private boolean isCheck;
 
     @Option(
             names = "--link",
-            description = "Share the files instead of copying them: quick, needs no room, and has no way back.")
+            description = "Use hard links instead of copying files. This is fast and needs no extra disk space, but cannot be undone.")
     private boolean isLinked;
 
     @Option(
             names = "--back",
             description =
-                    "Return to the data that the last upgrade, restore or return replaced. What was written since is lost.")
+                    "Return to the data that the last upgrade, restore or --back replaced. Everything written since then is lost.")
     private boolean isBack;
 
     @Mixin
@@ -76,7 +76,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
         if (isBack == (release > 0) || release < 0 || (isBack && isLinked)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "give --to with a major release such as 18 (and --link, if you want), or --back");
+                    "specify either --to with a major version such as 18 (optionally with --link), or --back");
         }
         boolean mustAsk = !isCheck && Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
@@ -134,7 +134,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
         return new UpgradeText(release, isBack, status.getPrimary(), report, TimeOfDay.clock(true));
     }
 
-    /** Returns the answer of each node with a PostgreSQL, by name. */
+    /** Returns the result of the upgrade check on each data node, by name. */
     private Outcome<SortedMap<String, Outcome<UpgradeProgress>>> check(ClusterClient client, ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
             return new Outcome.Refused<>("there is no primary");

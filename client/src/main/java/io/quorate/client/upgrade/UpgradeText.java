@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
-/** What came of {@code clusterctl upgrade-server}. */
+/** Formats the prompt and the result of {@code clusterctl upgrade-server}. */
 public final class UpgradeText {
-    /** A current agent reports this as a warning, with the options for the version. */
+    /**
+     * The reminder to rebuild statistics, for older agents. A current agent reports this as a warning, with the options
+     * for the PostgreSQL version.
+     */
     private static final String STATISTICS =
-            "- The statistics of the planner: vacuumdb --all --analyze-in-stages --missing-stats-only (before 18 without the last option).\n";
+            "- Rebuild the planner statistics: vacuumdb --all --analyze-in-stages --missing-stats-only (omit the last option before version 18).\n";
 
-    private static final String AFTERWARDS = """
-            Back to the old data, without what is written from now on: clusterctl upgrade-server --back
-            The old data stay beside the new ones on each node, until you remove them.
-            """;
+    private static final String AFTERWARDS = "To return to the old data and lose everything written from now on, run: clusterctl upgrade-server --back\n" + "The old data is retained next to the new data on each node until you remove it.\n";
 
     private final String wish;
     private final boolean isBack;
@@ -25,7 +25,11 @@ public final class UpgradeText {
     private final UpgradeReport report;
     private final LongFunction<String> time;
 
-    /** @param release major release; without a meaning for the way back */
+    /**
+     * Creates a formatter for one upgrade or return.
+     *
+     * @param release the target major version; ignored for {@code --back}
+     */
     public UpgradeText(int release, boolean isBack, String primary, UpgradeReport report, LongFunction<String> time) {
         this.time = time;
         this.wish = isBack ? wayBack(report) : "the upgrade to PostgreSQL " + release;
@@ -34,7 +38,9 @@ public final class UpgradeText {
         this.report = report;
     }
 
-    /** --back reverses the last replacement of the data, which need not have been an upgrade. */
+    /**
+     * Describes what {@code --back} does. It reverses the last data replacement, which need not have been an upgrade.
+     */
     private static String wayBack(UpgradeReport report) {
         return report.returnsTo()
                 .map(data -> data.getVersion() == data.getPresentVersion()
@@ -45,13 +51,15 @@ public final class UpgradeText {
 
     public String question(String cluster, boolean isLinked) {
         String consequence = isBack
-                ? "What was written since they were retained is lost."
-                : "Nobody can write until it has ended."
-                        + (isLinked ? " With --link there is no way back once the new server has started." : "");
-        return "Begin " + wish + " of cluster " + cluster + " on " + primary + "? " + consequence;
+                ? "Everything written since that data was retained is lost."
+                : "Clients cannot write until it has finished." + (isLinked ? " With --link, it cannot be undone once the new server has started." : "");
+        return "Start " + wish + " for cluster " + cluster + " on " + primary + "? " + consequence;
     }
 
-    /** One line for each thing that speaks against it, then the {@link #remarks}. Ended by a line feed. */
+    /**
+     * Returns the result of the check, with one line for each obstacle followed by the {@link #remarks}. The text ends
+     * with a line feed.
+     */
     public String checked() {
         if (!report.obstacles().isEmpty()) {
             return wish + " is not possible yet:\n" + bullets(report.obstacles()) + remarks();
@@ -61,7 +69,7 @@ public final class UpgradeText {
         return wish + verdict + " (nothing was changed)\n" + remarks();
     }
 
-    /** Returns what the operator has to know before the confirmation: whole lines, or nothing. */
+    /** Returns what the operator must know before confirming, as complete lines, or an empty string. */
     public String remarks() {
         return report.returnsTo()
                         .map(data -> new RetainedText(primary, data, time).consequences())
@@ -74,7 +82,7 @@ public final class UpgradeText {
         report.unchecked()
                 .forEach(node -> all.add(node + ": not checked: its agent is too old to check "
                         + (isBack
-                                ? "that the retained data are complete"
+                                ? "that the retained data is complete"
                                 : "subscriptions, extensions, collations and pgBackRest, which an upgrade can break")
                         + ". Install the current version of Quorate there, and check again"));
         return all.isEmpty() ? "" : "Warnings:\n" + bullets(all);
@@ -84,7 +92,7 @@ public final class UpgradeText {
         return lines.stream().map(line -> "- " + line + "\n").collect(Collectors.joining());
     }
 
-    /** Ended by a line feed, with what is left to do. */
+    /** Returns the result and the remaining manual steps. The text ends with a line feed. */
     public String done(long elapsedMs) {
         String statistics = report.unchecked().contains(primary) ? STATISTICS : "";
         return wish + " done after " + Durations.formatSeconds(elapsedMs) + ": " + primary
@@ -92,7 +100,7 @@ public final class UpgradeText {
                 + warnings() + (isBack ? "" : statistics + AFTERWARDS);
     }
 
-    /** One JSON object. */
+    /** Returns the result as a JSON object. */
     public String json(boolean isDryRun, long elapsedMs) {
         return JsonText.of(json -> json.object(fields -> {
             fields.field("command", "upgrade-server");

@@ -1,4 +1,4 @@
-/** What may name what in the client, checked on the compiled classes. */
+/** Checks the client's package dependency rules against the compiled classes. */
 @NullMarked
 package io.quorate.client.architecture;
 

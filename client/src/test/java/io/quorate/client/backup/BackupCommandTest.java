@@ -98,7 +98,7 @@ class BackupCommandTest {
         assertThat(run("backup", "verify").status()).isEqualTo(ExitCode.OK.number());
 
         assertThat(primary.service().commands())
-                .as("the status tells of no backup, so the proof waits for the first")
+                .as("the status reports no backup, so verification waits for the first one")
                 .map(RunBackupRequest.class::cast)
                 .map(made -> made.getType() + " " + made.getOnlyIfDue() + " " + made.getProve())
                 .containsExactly("full false false", " true false");

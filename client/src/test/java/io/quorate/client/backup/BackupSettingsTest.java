@@ -51,7 +51,7 @@ class BackupSettingsTest {
                 .hasMessageContaining("--directory");
     }
 
-    /** The shell gets the path as it was typed, after PostgreSQL has put in the name of the file. */
+    /** The shell must receive the path unchanged after PostgreSQL has substituted the file name. */
     @Test
     void a_path_is_text_in_the_shell() throws IOException, InterruptedException {
         String path = "/srv/it's $(date) 100%";

@@ -60,7 +60,7 @@ class RestoreUndoTest {
         assertThat(result.out() + result.err()).contains("n1 accepts writes").doesNotContain("upgrade");
         assertThat(primary.service().commands())
                 .map(UpgradeServerRequest.class::cast)
-                .as("an earlier agent would obey back, and so could undo a major upgrade")
+                .as("an older agent would act on the back flag and could undo a major upgrade")
                 .allMatch(sent -> sent.getUndoRestore() && !sent.getBack())
                 .map(sent -> sent.getDryRun() + " " + sent.getExpectedSystem())
                 .containsExactly("true 0", "false 7");

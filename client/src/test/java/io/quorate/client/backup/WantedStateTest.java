@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WantedStateTest {
     private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
 
-    /** As people, PostgreSQL and its log write them. */
+    /** Covers the formats used by operators, by PostgreSQL and in the server log. */
     @ParameterizedTest
     @CsvSource({
         "2026-12-23 07:33, 2026-12-23T06:33:00Z",

@@ -377,7 +377,7 @@ class CheckupTest {
                 .isEqualTo(CRITICAL);
     }
 
-    /** Of n3. */
+    /** Runs one check on n3 and returns its result. */
     private static Judgement judge(
             String check, ClusterStatus status, SortedMap<String, NodeAnswer> answers, Limits limits) {
         List<Finding> findings =

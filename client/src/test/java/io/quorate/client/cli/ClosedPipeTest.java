@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** In a process of its own, as in {@code clusterctl status --watch | head}: no signal tells a JVM that its reader has gone. */
+/**
+ * Runs clusterctl in a separate process, as in {@code clusterctl status --watch | head}. No signal notifies a JVM that
+ * the reader of its output has exited.
+ */
 class ClosedPipeTest {
     @Test
     void a_watch_ends_when_its_reader_has_gone() throws IOException, InterruptedException {
@@ -34,14 +37,14 @@ class ClosedPipeTest {
                             "--endpoints=" + agent.endpoint())
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            // No time limit of a test interrupts the reading of a pipe.
+            // A test timeout cannot interrupt a read from a pipe.
             CompletableFuture.delayedExecutor(2, TimeUnit.MINUTES).execute(watch::destroyForcibly);
             try {
                 try (InputStream shown = watch.getInputStream()) {
                     assertThat(shown.read()).as("the first byte").isPositive();
                 }
 
-                assertThat(watch.waitFor(30, TimeUnit.SECONDS)).as("has ended").isTrue();
+                assertThat(watch.waitFor(30, TimeUnit.SECONDS)).as("has exited").isTrue();
                 assertThat(watch.exitValue()).isEqualTo(ExitCode.OK.number());
             } finally {
                 watch.destroyForcibly();

@@ -15,9 +15,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a real bash makes of the script. */
+/** Tests the completion script in a real bash. */
 class CompletionCommandTest {
-    /** Does what bash does at a TAB: tells the words, the line, and which word the cursor is in. */
+    /** Emulates a TAB press in bash by setting the words, the line, and the index of the word under the cursor. */
     private static final String PRESS_TAB = """
         source "$1"
         shift

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is understood without picocli comes out as picocli would have it; everything else is left to it. */
+/**
+ * Verifies that commands parsed without picocli give the same result as with picocli, and that all other commands are
+ * passed to picocli.
+ */
 class PlainQuestionTest {
     private final FakeAgent n1 = new FakeAgent();
 

@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
-/** clusterctl as typed by a person, run in this process. */
+/** Runs clusterctl in this process as if a user had typed the command. */
 public final class Typed {
     private final Map<String, String> environment = new HashMap<>();
     private Terminal terminal = new Terminal(false, false, false);
     private String answer = "";
 
-    /** Exit status and both streams. */
+    /** The exit status, standard output and standard error of a command. */
     public record Result(int status, String out, String err) {}
 
     public Typed endpoints(Endpoint... endpoints) {
@@ -45,12 +45,12 @@ public final class Typed {
         return run(shell -> ClusterctlMain.run(shell, arguments));
     }
 
-    /** As if every command needed picocli. */
+    /** Runs the command through picocli, even if it could be parsed without it. */
     Result runWithPicocli(String... arguments) {
         return run(shell -> RootCommand.run(shell, arguments));
     }
 
-    /** Whether this is understood without picocli. */
+    /** Returns true if the command can be parsed without picocli. */
     boolean isPlain(String... arguments) {
         return PlainQuestion.read(shell(new StringWriter(), new StringWriter()), arguments)
                 .isPresent();

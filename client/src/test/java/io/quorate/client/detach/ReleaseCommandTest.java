@@ -98,7 +98,7 @@ class ReleaseCommandTest {
         assertThat(result.status()).isEqualTo(ExitCode.REFUSED.number());
     }
 
-    /** It was absent, and knows the same epoch as those that have left. */
+    /** The node was offline during the detach and knows the same epoch as the nodes that have left. */
     @Test
     void a_node_that_knows_of_no_release_is_not_believed_without_a_majority() {
         agent.service()

@@ -26,18 +26,18 @@ class ClusterHealthTest {
                         ClusterHealth.HEALTHY),
                 Arguments.of("a node lost", Statuses.degraded(), ClusterHealth.DEGRADED),
                 Arguments.of(
-                        "a stale word of a node",
+                        "a stale node status",
                         Statuses.healthy().setMembers(2, Statuses.standby("n3").setAgeMs(60_000)),
                         ClusterHealth.DEGRADED),
-                Arguments.of("a node never heard of", neverHeard(), ClusterHealth.DEGRADED),
+                Arguments.of("a node that has never reported", neverHeard(), ClusterHealth.DEGRADED),
                 Arguments.of("no primary", Statuses.healthy().clearPrimary(), ClusterHealth.DEGRADED),
                 Arguments.of("no lease", Statuses.healthy().clearLease(), ClusterHealth.DEGRADED),
                 Arguments.of(
-                        "another holder than the primary",
+                        "the lease holder is not the primary",
                         Statuses.healthy().setLease(Lease.newBuilder().setHolder("n2")),
                         ClusterHealth.DEGRADED),
                 Arguments.of(
-                        "two that call themselves primary",
+                        "two nodes report the primary role",
                         Statuses.healthy().setMembers(1, Statuses.primary("n2")),
                         ClusterHealth.DEGRADED),
                 Arguments.of("a standby that does not stream", catchingUp(), ClusterHealth.DEGRADED),

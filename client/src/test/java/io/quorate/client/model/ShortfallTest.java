@@ -70,7 +70,7 @@ class ShortfallTest {
                         "n2 says that it is primary"));
     }
 
-    /** Whoever waits for this wants to be able to lose the primary. */
+    /** A user who waits for a healthy cluster expects it to survive the loss of the primary. */
     @Test
     void a_cluster_is_not_healthy_before_a_standby_could_take_over() {
         ClusterStatus.Builder alone = Statuses.healthy().setSync(Statuses.sync(3, "n1"));

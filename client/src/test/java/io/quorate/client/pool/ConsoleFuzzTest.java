@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever answers at the socket: the follower gets rows or an {@link IOException}, which it knows how to live with. */
+/**
+ * Checks that the follower gets either rows or an {@link IOException}, which it can handle, whatever the console socket
+ * sends.
+ */
 @Timeout(60)
 class ConsoleFuzzTest {
     private static final String READY = message('Z', "I");
@@ -96,7 +99,7 @@ class ConsoleFuzzTest {
         }
     }
 
-    /** Shorter than 128 bytes. */
+    /** Builds a protocol message, which must be shorter than 128 bytes. */
     private static String message(char type, String body) {
         return type + "\0\0\0" + (char) (Integer.BYTES + body.length()) + body;
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Steers a console that answers RELOAD with an error, as PgBouncer does from version 1.25 on. */
+/** Tests the follower against a console that responds to RELOAD with an error, as PgBouncer 1.25 and later do. */
 class FailedReloadTest {
     private final List<String> said = new ArrayList<>();
     private final AtomicInteger reloads = new AtomicInteger();

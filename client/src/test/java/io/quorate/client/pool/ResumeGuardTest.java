@@ -10,7 +10,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.io.TempDir;
 
 class ResumeGuardTest {
-    /** HUP, INT and TERM in the kernel's mask. */
+    /** The bits of SIGHUP, SIGINT and SIGTERM in the kernel's signal mask. */
     private static final long POLITE_SIGNALS = 1 | 1 << 1 | 1 << 14;
 
     @RepeatedTest(20)

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** From what agents say to what is done with the pool, and in which order. */
+/** Tests which pool operations follow from the agents' reports, and in which order. */
 class SteeringTest {
     private static final Duration LONGEST = Duration.ofSeconds(30);
 
@@ -151,7 +151,7 @@ class SteeringTest {
         steering.step(latest.get());
     }
 
-    /** The real one is tried by PgBouncerIT of deploy. */
+    /** Records the calls to the pool. The real pool is tested by PgBouncerIT in the deploy module. */
     private final class NotedPool implements Pool {
         boolean isDrained = true;
         boolean isDown;

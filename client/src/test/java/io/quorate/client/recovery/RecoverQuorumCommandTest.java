@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Of n1 to n5, n2 and n4 are left. */
+/** Tests quorum recovery in a cluster of n1 to n5 in which only n2 and n4 survive. */
 class RecoverQuorumCommandTest {
     private static final String[] LOST = {"recover-quorum", "--lost", "n1,n3,n5"};
 
@@ -51,7 +51,7 @@ class RecoverQuorumCommandTest {
         dead.close();
     }
 
-    /** Takes it, and forms a group that has a primary. */
+    /** Accepts the recovery order and then reports a cluster that has a primary. */
     private void take(StreamObserver<TakeRecoveryOrderReply> observer) {
         n2.service()
                 .status(with(Statuses.healthy()

@@ -7,13 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Compares with the files in src/test/resources/golden; {@code -Dgolden.rewrite=true} writes them anew. */
+/** Compares output with the files in src/test/resources/golden. {@code -Dgolden.rewrite=true} regenerates them. */
 public final class Golden {
     private static final Path DIRECTORY = Path.of("src", "test", "resources", "golden");
 
     private Golden() {}
 
-    /** All that are kept. */
+    /** Returns the names of all golden files. */
     static Stream<String> names() throws IOException {
         try (Stream<Path> files = Files.list(DIRECTORY)) {
             return files.map(file -> file.getFileName().toString()).sorted().toList().stream();
@@ -31,7 +31,7 @@ public final class Golden {
             Files.writeString(path, text);
         }
         assertThat(text)
-                .as("%s; rewrite it with -Dgolden.rewrite=true and read the difference", path)
+                .as("%s; regenerate it with -Dgolden.rewrite=true and review the diff", path)
                 .isEqualTo(Files.readString(path));
     }
 }

@@ -15,7 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every picture in JSON is one in YAML; some are kept to be read. */
+/**
+ * Checks that every JSON golden file converts to equivalent YAML. A few YAML outputs are also kept as golden files for
+ * review.
+ */
 class GoldenYamlTest {
     static Stream<String> pictures() throws IOException {
         return Golden.names().filter(name -> name.endsWith(".json"));
@@ -38,7 +41,7 @@ class GoldenYamlTest {
     }
 
     private static List<JsonNode> documents(ObjectMapper mapper, String text) throws IOException {
-        // With a parser of our own: otherwise an array would pass for a sequence of documents.
+        // Create the parser explicitly. Otherwise Jackson would read an array as a sequence of documents.
         try (JsonParser parser = mapper.createParser(text);
                 MappingIterator<JsonNode> all = mapper.readValues(parser, JsonNode.class)) {
             return all.readAll();

@@ -17,7 +17,10 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the manual advises for a server that takes connections and says nothing, with the real JDBC driver. */
+/**
+ * Tests with the real JDBC driver the options that the manual recommends for a server that accepts connections but
+ * never responds.
+ */
 class SilentHostTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 

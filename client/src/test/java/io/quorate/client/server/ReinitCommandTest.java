@@ -52,7 +52,8 @@ class ReinitCommandTest {
     @Test
     void it_ends_when_the_standby_streams_with_other_data() {
         agent.service().reinit(observer -> {
-            // After the question whether it can the order itself follows. Who is answered asks again at once.
+            // The real request follows the dry run. The client sends its next request as soon as it gets a response, so
+            // the next stub is set first.
             agent.service().status(first -> {
                 agent.service().status(with(status("00000000000000b2", NodeState.NODE_STATE_STREAMING)));
                 with(status("", NodeState.NODE_STATE_CLONING)).accept(first);

@@ -83,7 +83,7 @@ class RestartCommandTest {
         return new Typed().endpoints(n1.endpoint()).run(arguments);
     }
 
-    /** Without the questions whether it could. */
+    /** Counts the restart requests, excluding dry runs. */
     private static long restarts(FakeAgent agent) {
         return agent.service().commands().stream()
                 .filter(command -> command instanceof RestartServerRequest request && !request.getDryRun())
@@ -132,8 +132,8 @@ class RestartCommandTest {
 
     @Test
     void a_node_that_does_not_come_back_ends_it() {
-        // The first question finds that it can be, and so does the one right before. Who is answered asks again at
-        // once.
+        // Both the initial dry run and the one just before the restart succeed. The client sends its next request as
+        // soon as it gets a response, so the next stub is set first.
         n2.service().restart(observer -> {
             n2.service().restart(next -> {
                 n2.service().restart(failing(Status.FAILED_PRECONDITION.withDescription("n2: has not come back")));

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The primary is n1. */
+/** Tests the order of a rolling restart in a cluster whose primary is n1. */
 class RollPlanTest {
     private static final PendingRestart LOWERED = PendingRestart.newBuilder()
             .setParameter("max_connections")

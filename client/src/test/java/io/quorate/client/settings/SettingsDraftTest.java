@@ -44,7 +44,7 @@ class SettingsDraftTest {
         assertThatThrownBy(() -> NONE.with("work_mem")).hasMessageContaining("expected NAME=VALUE");
     }
 
-    /** The first one that fits a client counts. */
+    /** PostgreSQL uses the first rule that matches a client. */
     @Test
     void a_line_for_clients_goes_before_those_that_refuse_everybody() {
         String all = "host all all all reject";

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import org.junit.jupiter.api.Test;
 
-/** In clusterctl nobody would learn that it fails: commands would only be slower. */
+/** Tests the warm-up directly, because a failure would be invisible in clusterctl: commands would only be slower. */
 class HeadStartTest {
     @Test
     void all_that_is_made_ahead_of_a_call_can_be_made() throws IOException, GeneralSecurityException {

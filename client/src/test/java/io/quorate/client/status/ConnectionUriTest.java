@@ -14,7 +14,7 @@ import org.postgresql.Driver;
 class ConnectionUriTest {
     private static final String STRANGE = "a b+c%&=@/:?ü";
 
-    /** n2 has an IPv6 address, n3 is a witness. */
+    /** A cluster in which n2 has an IPv6 address and n3 is a witness. */
     private static final ClusterStatus MIXED = Statuses.healthy()
             .setMembers(
                     1,

@@ -223,7 +223,7 @@ class StatusCommandTest {
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
     }
 
-    /** Takes some flushes, then fails as a closed pipe does. */
+    /** Accepts the given number of status outputs and then fails like a closed pipe. */
     private static final class ClosingWriter extends Writer {
         private final StringBuilder text = new StringBuilder();
         private int shown;

@@ -21,7 +21,7 @@ class WaitCommandTest {
         n1.close();
     }
 
-    /** One after the other; the last one again and again. */
+    /** Makes the agent return the given statuses in order and then repeat the last one. */
     private Typed telling(ClusterStatus.Builder... statuses) {
         AtomicInteger asked = new AtomicInteger();
         n1.service()

@@ -2,7 +2,10 @@ package io.quorate.consensus.codec;
 
 import java.io.Serial;
 
-/** Bytes or messages that this version cannot read; the message names the field, the value found and what is allowed. */
+/**
+ * Thrown when this version of Quorate cannot decode bytes or a protobuf message. The exception message names the field,
+ * its value and the expected values.
+ */
 public final class CodecException extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;

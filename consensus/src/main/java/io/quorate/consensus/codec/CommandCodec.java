@@ -23,7 +23,7 @@ import io.quorate.proto.v1.UseFormat;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Log commands to and from the bytes of a log entry. Stateless. */
+/** Encodes commands as the bytes of a Raft log entry, and decodes them. This class is stateless. */
 public final class CommandCodec {
     private static final CommandWriter WRITER = new CommandWriter();
 
@@ -33,7 +33,12 @@ public final class CommandCodec {
         return command.accept(WRITER).toByteArray();
     }
 
-    /** @throws CodecException if the bytes are damaged, incomplete, or hold anything that this version does not know */
+    /**
+     * Decodes a command from the bytes of a Raft log entry.
+     *
+     * @throws CodecException if the bytes are corrupt or incomplete, or contain anything that this version does not
+     *     support
+     */
     public static ClusterCommand decode(byte[] bytes) throws CodecException {
         var message = Fields.parse("command", io.quorate.proto.v1.ClusterCommand.parser(), bytes);
         UnknownContent.refuse(message);
@@ -69,20 +74,20 @@ public final class CommandCodec {
             case CANCEL_CLUSTER_RELEASE -> ReleaseCodec.fromProto(message.getCancelClusterRelease());
             case FINISH_CLUSTER_RELEASE -> ReleaseCodec.fromProto(message.getFinishClusterRelease());
             case REPLACE_DATABASE -> ReplacementCodec.fromProto(message.getReplaceDatabase());
-            case COMMAND_NOT_SET -> throw new CodecException("command names none of the kinds that this version knows");
+            case COMMAND_NOT_SET -> throw new CodecException("command type is missing or not supported by this version");
         };
     }
 
     private static ClusterCommand foundCluster(FoundCluster message) throws CodecException {
         return new ClusterCommand.FoundCluster(
-                Fields.text("cluster's name", message.getCluster()),
+                Fields.text("cluster name", message.getCluster()),
                 Fields.list(message.getMembersList(), MemberCodec::fromProto),
                 Fields.required("settings", message.hasSettings(), message.getSettings(), ModelCodec::fromProto));
     }
 
     private static ClusterCommand changeSettings(ChangeSettings message) throws CodecException {
         return new ClusterCommand.ChangeSettings(Fields.required(
-                "settings' version", message.hasVersion(), message.getVersion(), SettingsCodec::fromProto));
+                "settings version", message.hasVersion(), message.getVersion(), SettingsCodec::fromProto));
     }
 
     private static ClusterCommand useFormat(UseFormat message) throws CodecException {
@@ -93,8 +98,8 @@ public final class CommandCodec {
         return new ClusterCommand.RecoverCluster(
                 Fields.required("recovered state", message.hasState(), message.getState(), StateCodec::fromProto),
                 message.getRequestedBy(),
-                Fields.count("recovery's log term", message.getLogTerm()),
-                Fields.count("recovery's log index", message.getLogIndex()));
+                Fields.count("Raft log term of the quorum recovery", message.getLogTerm()),
+                Fields.count("Raft log index of the quorum recovery", message.getLogIndex()));
     }
 
     private static ClusterCommand addMember(AddMember message) throws CodecException {
@@ -106,78 +111,78 @@ public final class CommandCodec {
 
     private static ClusterCommand removeMember(RemoveMember message) throws CodecException {
         return new ClusterCommand.RemoveMember(
-                Fields.node("leaving member", message.getNode()), message.getRequestedBy());
+                Fields.node("removed member", message.getNode()), message.getRequestedBy());
     }
 
     private static ClusterCommand grantLease(GrantLease message) throws CodecException {
         return new ClusterCommand.GrantLease(
-                Fields.node("grant's holder", message.getHolder()),
-                Fields.epoch("grant's epoch", message.getEpoch()),
+                Fields.node("holder of the lease grant", message.getHolder()),
+                Fields.epoch("epoch of the lease grant", message.getEpoch()),
                 Fields.required("evidence", message.hasEvidence(), message.getEvidence(), EvidenceCodec::fromProto),
                 message.getReason());
     }
 
     private static ClusterCommand renewLease(RenewLease message) throws CodecException {
         Optional<Long> resumeNumber = message.hasResumeNumber()
-                ? Optional.of(Fields.count("renewal's resume number", message.getResumeNumber()))
+                ? Optional.of(Fields.count("resume number of the lease renewal", message.getResumeNumber()))
                 : Optional.empty();
         return new ClusterCommand.RenewLease(
-                Fields.node("renewal's holder", message.getHolder()),
-                Fields.epoch("renewal's epoch", message.getEpoch()),
+                Fields.node("holder of the lease renewal", message.getHolder()),
+                Fields.epoch("epoch of the lease renewal", message.getEpoch()),
                 Fields.optional(message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
                 resumeNumber);
     }
 
     private static ClusterCommand renewLeaseFor(RenewLeaseFor message) throws CodecException {
         return new ClusterCommand.RenewLeaseFor(
-                Fields.node("renewal's holder", message.getHolder()),
-                Fields.epoch("renewal's epoch", message.getEpoch()),
-                Fields.count("renewal's renewals", message.getRenewalsSeen()),
-                Duration.ofMillis(Fields.atLeast(1, "renewal's duration", message.getDurationMs())),
+                Fields.node("holder of the lease renewal", message.getHolder()),
+                Fields.epoch("epoch of the lease renewal", message.getEpoch()),
+                Fields.count("renewal count of the lease renewal", message.getRenewalsSeen()),
+                Duration.ofMillis(Fields.atLeast(1, "duration of the lease renewal", message.getDurationMs())),
                 Fields.optional(message.hasPosition(), message.getPosition(), ModelCodec::fromProto));
     }
 
     private static ClusterCommand releaseLease(ReleaseLease message) throws CodecException {
         return new ClusterCommand.ReleaseLease(
-                Fields.node("release's holder", message.getHolder()),
-                Fields.epoch("release's epoch", message.getEpoch()),
-                Fields.count("release's renewals", message.getRenewalsSeen()),
+                Fields.node("holder of the released lease", message.getHolder()),
+                Fields.epoch("epoch of the released lease", message.getEpoch()),
+                Fields.count("renewal count of the released lease", message.getRenewalsSeen()),
                 Fields.optional(message.hasFinalPosition(), message.getFinalPosition(), ModelCodec::fromProto),
-                Fields.optionalNode("release's successor", message.getSuccessor()),
+                Fields.optionalNode("successor of the released lease", message.getSuccessor()),
                 message.getReason());
     }
 
     private static ClusterCommand expireLease(ExpireLease message) throws CodecException {
         return new ClusterCommand.ExpireLease(
-                Fields.epoch("expiry's epoch", message.getEpoch()),
-                Fields.count("expiry's renewals", message.getRenewalsSeen()));
+                Fields.epoch("epoch of the expired lease", message.getEpoch()),
+                Fields.count("renewal count of the expired lease", message.getRenewalsSeen()));
     }
 
     private static ClusterCommand doubtLease(io.quorate.proto.v1.DoubtLease message) throws CodecException {
         return new DoubtLease(
-                Fields.epoch("doubt's epoch", message.getEpoch()),
-                Fields.count("doubt's renewals", message.getRenewalsSeen()));
+                Fields.epoch("epoch of the suspected lease", message.getEpoch()),
+                Fields.count("renewal count of the suspected lease", message.getRenewalsSeen()));
     }
 
     private static ClusterCommand reserveTimeline(ReserveTimeline message) throws CodecException {
         return new ClusterCommand.ReserveTimeline(
-                Fields.node("reservation's holder", message.getHolder()),
-                Fields.epoch("reservation's epoch", message.getEpoch()),
-                Fields.timeline("reservation's timeline", message.getTimeline()));
+                Fields.node("lease holder of the timeline reservation", message.getHolder()),
+                Fields.epoch("epoch of the timeline reservation", message.getEpoch()),
+                Fields.timeline("reserved timeline", message.getTimeline()));
     }
 
     private static ClusterCommand reportPromoted(ReportPromoted message) throws CodecException {
         return new ClusterCommand.ReportPromoted(
-                Fields.node("promotion's holder", message.getHolder()),
-                Fields.epoch("promotion's epoch", message.getEpoch()),
-                Fields.timeline("promotion's timeline", message.getTimeline()),
-                Fields.timeline("promotion's parent timeline", message.getParentTimeline()),
+                Fields.node("lease holder of the promotion", message.getHolder()),
+                Fields.epoch("epoch of the promotion", message.getEpoch()),
+                Fields.timeline("timeline of the promotion", message.getTimeline()),
+                Fields.timeline("parent timeline of the promotion", message.getParentTimeline()),
                 new Lsn(message.getForkLsn()));
     }
 
     private static ClusterCommand recordSystemIdentifier(RecordSystemIdentifier message) throws CodecException {
-        var holder = Fields.node("recorder's name", message.getHolder());
-        var epoch = Fields.epoch("recorder's epoch", message.getEpoch());
+        var holder = Fields.node("lease holder that records the system identifier", message.getHolder());
+        var epoch = Fields.epoch("epoch in which the system identifier is recorded", message.getEpoch());
         return Fields.checked(
                 "system identifier",
                 () -> new ClusterCommand.RecordSystemIdentifier(holder, epoch, message.getSystemIdentifier()));
@@ -185,15 +190,15 @@ public final class CommandCodec {
 
     private static ClusterCommand beginSwitchover(BeginSwitchover message) throws CodecException {
         return new ClusterCommand.BeginSwitchover(
-                Fields.count("switchover's id", message.getId()),
+                Fields.count("switchover ID", message.getId()),
                 ModelCodec.fromProto(message.getKind()),
-                Fields.optionalNode("switchover's from", message.getFrom()),
-                Fields.node("switchover's to", message.getTo()),
+                Fields.optionalNode("switchover source", message.getFrom()),
+                Fields.node("switchover target", message.getTo()),
                 message.getRequestedBy());
     }
 
     private static ClusterCommand endSwitchover(EndSwitchover message) throws CodecException {
         return new ClusterCommand.EndSwitchover(
-                Fields.count("switchover's id", message.getId()), message.getSucceeded(), message.getDetail());
+                Fields.count("switchover ID", message.getId()), message.getSucceeded(), message.getDetail());
     }
 }

@@ -27,7 +27,7 @@ import io.quorate.proto.v1.ReserveTimeline;
 import io.quorate.proto.v1.ResumeCluster;
 import io.quorate.proto.v1.UseFormat;
 
-/** The protobuf form of each command. */
+/** Converts each command to its protobuf message. */
 public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.ClusterCommand> {
     @Override
     public io.quorate.proto.v1.ClusterCommand foundCluster(ClusterCommand.FoundCluster command) {

@@ -6,7 +6,7 @@ import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.proto.v1.RecordDecisions;
 import java.util.List;
 
-/** The log of decisions, and the command that appends to it, to and from their protobuf form. */
+/** Converts the event log, and the command that appends to it, to and from protobuf. */
 public final class DecisionCodec {
     private DecisionCodec() {}
 
@@ -23,8 +23,8 @@ public final class DecisionCodec {
     }
 
     private static LoggedDecision fromProto(io.quorate.proto.v1.LoggedDecision message) throws CodecException {
-        var node = Fields.node("decision's node", message.getNode());
-        var epoch = Fields.epoch("decision's epoch", message.getEpoch());
+        var node = Fields.node("node of the event", message.getNode());
+        var epoch = Fields.epoch("epoch of the event", message.getEpoch());
         return Fields.checked(
                 "decision",
                 () -> new LoggedDecision(
@@ -39,7 +39,7 @@ public final class DecisionCodec {
 
     static DecisionLog log(io.quorate.proto.v1.ClusterState message) throws CodecException {
         List<LoggedDecision> latest = Fields.list(message.getDecisionsList(), DecisionCodec::fromProto);
-        return Fields.checked("log of decisions", () -> new DecisionLog(message.getDecisionCount(), latest));
+        return Fields.checked("event log", () -> new DecisionLog(message.getDecisionCount(), latest));
     }
 
     static RecordDecisions toProto(ClusterCommand.RecordDecisions command) {
@@ -51,7 +51,7 @@ public final class DecisionCodec {
     }
 
     static ClusterCommand fromProto(RecordDecisions message) throws CodecException {
-        long after = Fields.count("number of the last decision", message.getAfter());
+        long after = Fields.count("number of the last event", message.getAfter());
         List<LoggedDecision> decisions = Fields.list(message.getDecisionsList(), DecisionCodec::fromProto);
         return Fields.checked("decisions", () -> new ClusterCommand.RecordDecisions(after, decisions));
     }

@@ -5,7 +5,7 @@ import io.quorate.consensus.command.Promise;
 import java.util.List;
 import java.util.Optional;
 
-/** The evidence of a grant to and from its protobuf form. */
+/** Converts the evidence that justifies a lease grant to and from protobuf. */
 public final class EvidenceCodec {
     private static final Writer WRITER = new Writer();
 
@@ -23,22 +23,22 @@ public final class EvidenceCodec {
             case OPERATOR_CHOICE ->
                 new Evidence.OperatorChoice(
                         Fields.count(
-                                "operator's switchover id",
+                                "switchover ID of the manual failover",
                                 message.getOperatorChoice().getSwitchoverId()),
                         Fields.list(message.getOperatorChoice().getPromisesList(), EvidenceCodec::fromProto));
-            case KIND_NOT_SET -> throw new CodecException("evidence names none of the kinds that this version knows");
+            case KIND_NOT_SET -> throw new CodecException("evidence type of the lease grant is missing or not supported by this version");
         };
     }
 
     private static Promise fromProto(io.quorate.proto.v1.Promise message) throws CodecException {
         return new Promise(
-                Fields.node("promising node", message.getNode()),
+                Fields.node("node of the election promise", message.getNode()),
                 Fields.required(
-                        "promised position", message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
-                Fields.incarnation("promise's incarnation", message.getIncarnation()),
-                Fields.epoch("promised epoch", message.getEpoch()),
+                        "WAL position of the election promise", message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
+                Fields.incarnation("incarnation of the election promise", message.getIncarnation()),
+                Fields.epoch("epoch of the election promise", message.getEpoch()),
                 message.hasRenewals()
-                        ? Optional.of(Fields.count("promise's renewals", message.getRenewals()))
+                        ? Optional.of(Fields.count("renewal count of the election promise", message.getRenewals()))
                         : Optional.empty());
     }
 

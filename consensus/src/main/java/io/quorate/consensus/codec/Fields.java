@@ -14,11 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Reads single fields; what a record's constructor refuses becomes a {@link CodecException} that names the field. */
+/**
+ * Decodes and validates single protobuf fields. If a record's constructor rejects a value, the error becomes a
+ * {@link CodecException} that names the field.
+ */
 final class Fields {
     private Fields() {}
 
-    /** A conversion that may find content which it does not understand. */
+    /** Converts a protobuf message to a model value, and fails if the message has invalid or unknown content. */
     interface Conversion<M, R> {
         R convert(M message) throws CodecException;
     }
@@ -27,7 +30,7 @@ final class Fields {
         return checked(field, () -> new NodeId(name));
     }
 
-    /** An empty name stands for no node. */
+    /** Returns the node with the given name, or empty if the name is an empty string. */
     static Optional<NodeId> optionalNode(String field, String name) throws CodecException {
         return name.isEmpty() ? Optional.empty() : Optional.of(node(field, name));
     }
@@ -50,7 +53,7 @@ final class Fields {
 
     static Duration duration(String field, long milliseconds) throws CodecException {
         if (milliseconds <= 0) {
-            throw new CodecException(field + " is " + milliseconds + " ms: allowed is 1 ms or more");
+            throw new CodecException("invalid value \"" + milliseconds + " ms\" for " + field + ": expected at least 1 ms");
         }
         return Duration.ofMillis(milliseconds);
     }
@@ -61,7 +64,7 @@ final class Fields {
 
     static long atLeast(long least, String field, long value) throws CodecException {
         if (value < least) {
-            throw new CodecException(field + " is " + value + ": allowed is " + least + " or more");
+            throw new CodecException("invalid value \"" + value + "\" for " + field + ": expected at least " + least);
         }
         return value;
     }
@@ -94,7 +97,7 @@ final class Fields {
     }
 
     static CodecException unknownValue(String field, Object value) {
-        return new CodecException(field + " is " + value + ": not a value that this version knows");
+        return new CodecException("invalid value \"" + value + "\" for " + field + ": expected a value that this version supports");
     }
 
     static <R> R checked(String field, Supplier<R> construction) throws CodecException {
@@ -109,7 +112,7 @@ final class Fields {
         try {
             return parser.parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
-            throw new CodecException(what + " of " + bytes.length + " bytes cannot be read: " + e.getMessage(), e);
+            throw new CodecException("could not decode " + what + " of " + bytes.length + " bytes: " + e.getMessage(), e);
         }
     }
 }

@@ -7,7 +7,10 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.ChangeMember;
 import io.quorate.proto.v1.ChangeMemberRequest;
 
-/** A member, and what is changed of it, to and from their protobuf forms: in snapshots, in the log, and as clients say it. Stateless. */
+/**
+ * Converts members and member changes to and from protobuf, for snapshots, the Raft log and client requests. This class
+ * is stateless.
+ */
 public final class MemberCodec {
     private MemberCodec() {}
 
@@ -70,7 +73,7 @@ public final class MemberCodec {
     static ClusterCommand.ChangeMember fromProto(ChangeMember message) throws CodecException {
         NodeId node = Fields.node("changed member", message.getNode());
         return new ClusterCommand.ChangeMember(
-                Fields.checked("change of a member", () -> change(node, message)), message.getRequestedBy());
+                Fields.checked("member change", () -> change(node, message)), message.getRequestedBy());
     }
 
     private static Member.Change change(NodeId node, ChangeMember message) {
@@ -81,7 +84,7 @@ public final class MemberCodec {
     }
 
     /**
-     * What a client asks for.
+     * Converts a client's request to a member change.
      *
      * @throws IllegalArgumentException if a value is out of range
      */

@@ -16,7 +16,10 @@ import io.quorate.consensus.model.WalPosition;
 import io.quorate.proto.v1.SwitchoverKind;
 import java.util.Optional;
 
-/** Single records of the model to and from their protobuf form: for snapshots, commands, and the gRPC services. Stateless. */
+/**
+ * Converts individual model records to and from protobuf, for snapshots, commands and the gRPC services. This class is
+ * stateless.
+ */
 public final class ModelCodec {
     private ModelCodec() {}
 
@@ -29,7 +32,7 @@ public final class ModelCodec {
 
     public static WalPosition fromProto(io.quorate.proto.v1.WalPosition message) throws CodecException {
         return new WalPosition(
-                Fields.timeline("timeline of a position", message.getTimeline()), new Lsn(message.getLsn()));
+                Fields.timeline("timeline of a WAL position", message.getTimeline()), new Lsn(message.getLsn()));
     }
 
     public static io.quorate.proto.v1.Lease toProto(Lease lease) {
@@ -50,17 +53,17 @@ public final class ModelCodec {
 
     public static Lease fromProto(io.quorate.proto.v1.Lease message) throws CodecException {
         return new Lease(
-                Fields.node("lease's holder", message.getHolder()),
-                Fields.epoch("lease's epoch", message.getEpoch()),
-                Fields.duration("lease's duration", message.getDurationMs()),
-                Fields.count("lease's renewals", message.getRenewals()),
+                Fields.node("lease holder", message.getHolder()),
+                Fields.epoch("lease epoch", message.getEpoch()),
+                Fields.duration("lease duration", message.getDurationMs()),
+                Fields.count("renewal count of the lease", message.getRenewals()),
                 message.getReason(),
                 Fields.optional(message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
-                Fields.count("lease's possible loss", message.getPossibleLossBytes()),
+                Fields.count("possible WAL loss of the lease", message.getPossibleLossBytes()),
                 Fields.optional(message.hasPredecessor(), message.getPredecessor(), ModelCodec::fromProto),
                 message.getIncarnation().isEmpty()
                         ? Optional.empty()
-                        : Optional.of(Fields.incarnation("holder's incarnation", message.getIncarnation())),
+                        : Optional.of(Fields.incarnation("incarnation of the lease holder", message.getIncarnation())),
                 Fields.optional(message.hasCompleteness(), message.getCompleteness(), ModelCodec::fromProto),
                 message.getIsDoubted());
     }
@@ -74,9 +77,9 @@ public final class ModelCodec {
 
     static Completeness fromProto(io.quorate.proto.v1.Completeness message) throws CodecException {
         return new Completeness(
-                Fields.incarnation("complete holder's incarnation", message.getIncarnation()),
+                Fields.incarnation("incarnation of the lease holder at its election", message.getIncarnation()),
                 Fields.required(
-                        "complete holder", message.hasPosition(), message.getPosition(), ModelCodec::fromProto));
+                        "WAL position of the lease holder at its election", message.hasPosition(), message.getPosition(), ModelCodec::fromProto));
     }
 
     public static io.quorate.proto.v1.Promotion toProto(Promotion promotion) {
@@ -94,14 +97,14 @@ public final class ModelCodec {
 
     public static Promotion fromProto(io.quorate.proto.v1.Promotion message) throws CodecException {
         return new Promotion(
-                Fields.epoch("promotion's epoch", message.getEpoch()),
-                (int) Fields.atLeast(1, "promotion's number", message.getNumber()),
-                Fields.node("promotion's holder", message.getHolder()),
-                Fields.timeline("promotion's timeline", message.getTimeline()),
-                Fields.timeline("promotion's parent timeline", message.getParentTimeline()),
+                Fields.epoch("epoch of the promotion", message.getEpoch()),
+                (int) Fields.atLeast(1, "promotion number", message.getNumber()),
+                Fields.node("lease holder of the promotion", message.getHolder()),
+                Fields.timeline("timeline of the promotion", message.getTimeline()),
+                Fields.timeline("parent timeline of the promotion", message.getParentTimeline()),
                 new Lsn(message.getForkLsn()),
                 message.getReason(),
-                Fields.count("promotion's lost bytes", message.getLostBytes()));
+                Fields.count("WAL bytes lost in the promotion", message.getLostBytes()));
     }
 
     public static io.quorate.proto.v1.ReservedTimeline toProto(ReservedTimeline reserved) {
@@ -113,8 +116,8 @@ public final class ModelCodec {
 
     public static ReservedTimeline fromProto(io.quorate.proto.v1.ReservedTimeline message) throws CodecException {
         return new ReservedTimeline(
-                Fields.epoch("epoch of the last timeline", message.getEpoch()),
-                Fields.timeline("last timeline", message.getTimeline()));
+                Fields.epoch("epoch of the last reserved timeline", message.getEpoch()),
+                Fields.timeline("last reserved timeline", message.getTimeline()));
     }
 
     public static io.quorate.proto.v1.ClusterSettings toProto(ClusterSettings settings) {
@@ -198,10 +201,10 @@ public final class ModelCodec {
 
     public static Switchover fromProto(io.quorate.proto.v1.Switchover message) throws CodecException {
         return new Switchover(
-                Fields.atLeast(1, "switchover's id", message.getId()),
+                Fields.atLeast(1, "switchover ID", message.getId()),
                 fromProto(message.getKind()),
-                Fields.optionalNode("switchover's from", message.getFrom()),
-                Fields.node("switchover's to", message.getTo()),
+                Fields.optionalNode("switchover source", message.getFrom()),
+                Fields.node("switchover target", message.getTo()),
                 message.getRequestedBy());
     }
 
@@ -251,16 +254,16 @@ public final class ModelCodec {
 
     public static Vacancy fromProto(io.quorate.proto.v1.Vacancy message) throws CodecException {
         if (message.getPositionIsFinal() && !message.hasPosition()) {
-            throw new CodecException("vacancy's position is missing although it is said to be final");
+            throw new CodecException("the final WAL position of the previous lease is missing, although the position is marked as final");
         }
         return new Vacancy(
-                Fields.epoch("vacancy's epoch", message.getEpoch()),
-                Fields.node("vacancy's last holder", message.getLastHolder()),
+                Fields.epoch("epoch of the previous lease", message.getEpoch()),
+                Fields.node("holder of the previous lease", message.getLastHolder()),
                 message.getReleased(),
                 Fields.optional(message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
                 message.getPositionIsFinal(),
                 message.getReason(),
-                Fields.optionalNode("vacancy's successor", message.getSuccessor()),
+                Fields.optionalNode("successor of the previous lease", message.getSuccessor()),
                 Fields.optional(message.hasCompleteness(), message.getCompleteness(), ModelCodec::fromProto));
     }
 }

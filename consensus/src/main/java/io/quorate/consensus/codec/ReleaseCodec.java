@@ -6,7 +6,7 @@ import io.quorate.proto.v1.CancelClusterRelease;
 import io.quorate.proto.v1.FinishClusterRelease;
 import io.quorate.proto.v1.ReleaseCluster;
 
-/** The end of a cluster to and from its protobuf form. */
+/** Converts the state and the commands for detaching a cluster from Quorate to and from protobuf. */
 public final class ReleaseCodec {
     private ReleaseCodec() {}
 
@@ -20,8 +20,8 @@ public final class ReleaseCodec {
 
     static ClusterCommand fromProto(ReleaseCluster message) throws CodecException {
         return new ClusterCommand.ReleaseCluster(
-                Fields.node("released holder", message.getHolder()),
-                Fields.epoch("released holder's epoch", message.getEpoch()),
+                Fields.node("lease holder of the cluster detach", message.getHolder()),
+                Fields.epoch("epoch of the cluster detach", message.getEpoch()),
                 message.getRequestedBy());
     }
 
@@ -39,8 +39,8 @@ public final class ReleaseCodec {
 
     static ClusterCommand fromProto(FinishClusterRelease message) throws CodecException {
         return new ClusterCommand.FinishClusterRelease(
-                Fields.node("released holder", message.getHolder()),
-                Fields.epoch("released holder's epoch", message.getEpoch()),
+                Fields.node("lease holder of the cluster detach", message.getHolder()),
+                Fields.epoch("epoch of the cluster detach", message.getEpoch()),
                 Fields.optional(message.hasFinalPosition(), message.getFinalPosition(), ModelCodec::fromProto));
     }
 
@@ -55,8 +55,8 @@ public final class ReleaseCodec {
 
     static ClusterRelease fromProto(io.quorate.proto.v1.ClusterRelease message) throws CodecException {
         return new ClusterRelease(
-                Fields.node("released holder", message.getHolder()),
-                Fields.epoch("released holder's epoch", message.getEpoch()),
+                Fields.node("lease holder of the cluster detach", message.getHolder()),
+                Fields.epoch("epoch of the cluster detach", message.getEpoch()),
                 message.getRequestedBy(),
                 message.getIsFinished());
     }

@@ -4,7 +4,7 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.proto.v1.ReplaceDatabase;
 
-/** Another database system to and from its protobuf form. */
+/** Converts a database replacement (a change of the system identifier, as in a major upgrade) to and from protobuf. */
 final class ReplacementCodec {
     private ReplacementCodec() {}
 
@@ -25,10 +25,10 @@ final class ReplacementCodec {
     }
 
     static DatabaseReplacement fromProto(io.quorate.proto.v1.DatabaseReplacement message) throws CodecException {
-        var holder = Fields.node("holder of the new database", message.getHolder());
-        var epoch = Fields.epoch("epoch of the new database", message.getEpoch());
+        var holder = Fields.node("lease holder of the database replacement", message.getHolder());
+        var epoch = Fields.epoch("epoch of the database replacement", message.getEpoch());
         return Fields.checked(
-                "replacement of the database",
+                "database replacement",
                 () -> new DatabaseReplacement(
                         holder,
                         epoch,

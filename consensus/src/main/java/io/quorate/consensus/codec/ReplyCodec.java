@@ -5,8 +5,9 @@ import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.proto.v1.CommandReply;
 
 /**
- * What a committed command came to, as the log answers its proposer and one agent another. The other two outcomes of a proposal
- * have no reply: nothing was committed, or nobody knows. Stateless.
+ * Encodes and decodes the result of a committed command, which the Raft log returns to the proposer and agents forward
+ * to each other. The other two outcomes of a proposal (not submitted, and unknown) have no reply. This class is
+ * stateless.
  */
 public final class ReplyCodec {
     private ReplyCodec() {}
@@ -25,17 +26,19 @@ public final class ReplyCodec {
     }
 
     /**
+     * Converts a reply to the outcome of the proposal.
+     *
      * @return {@link ProposalOutcome.Applied} or {@link ProposalOutcome.Rejected}
-     * @throws CodecException if the index is missing or the rejection's code is not known
+     * @throws CodecException if the log index is missing or the rejection code is unknown
      */
     public static ProposalOutcome fromProto(CommandReply message) throws CodecException {
-        // A reply without content must never read as "applied".
-        long index = Fields.atLeast(1, "reply's log index", message.getLogIndex());
+        // An empty reply must never be interpreted as "applied".
+        long index = Fields.atLeast(1, "Raft log index of the reply", message.getLogIndex());
         if (!message.hasRejection()) {
             return new ProposalOutcome.Applied(index);
         }
         String name = message.getRejection().getCode();
-        Rejection.Code code = Fields.checked("rejection's code", () -> Rejection.Code.valueOf(name));
+        Rejection.Code code = Fields.checked("rejection code", () -> Rejection.Code.valueOf(name));
         return new ProposalOutcome.Rejected(
                 index, new Rejection(code, message.getRejection().getDetail()));
     }
@@ -48,7 +51,7 @@ public final class ReplyCodec {
         return toProto(outcome).toByteArray();
     }
 
-    /** As {@link #fromProto}. */
+    /** Decodes a reply from bytes. The result and the errors are those of {@link #fromProto}. */
     public static ProposalOutcome decode(byte[] bytes) throws CodecException {
         CommandReply message = Fields.parse("reply", CommandReply.parser(), bytes);
         UnknownContent.refuse(message);

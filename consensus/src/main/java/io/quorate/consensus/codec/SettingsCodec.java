@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** PostgreSQL's configuration to and from protobuf. Stateless. */
+/** Converts the cluster-wide PostgreSQL configuration to and from protobuf. This class is stateless. */
 public final class SettingsCodec {
     private SettingsCodec() {}
 
@@ -32,9 +32,13 @@ public final class SettingsCodec {
         return message.build();
     }
 
-    /** @throws CodecException if it is not in the form that {@link PostgresSettings} asks for, or a parameter stands in it twice */
+    /**
+     * Converts a settings version from protobuf.
+     *
+     * @throws CodecException if {@link PostgresSettings} rejects the content, or a parameter appears more than once
+     */
     public static SettingsVersion fromProto(io.quorate.proto.v1.SettingsVersion message) throws CodecException {
-        long number = Fields.atLeast(1, "number of the settings' version", message.getNumber());
+        long number = Fields.atLeast(1, "settings version number", message.getNumber());
         PostgresSettings settings = settings(
                 message.getParametersList(),
                 message.getHbaLinesList(),
@@ -43,7 +47,11 @@ public final class SettingsCodec {
         return new SettingsVersion(number, settings, message.getRequestedBy(), message.getChangedAtMs());
     }
 
-    /** @throws CodecException as {@link #fromProto} */
+    /**
+     * Builds the cluster-wide PostgreSQL configuration from protobuf fields.
+     *
+     * @throws CodecException in the same cases as {@link #fromProto}
+     */
     public static PostgresSettings settings(
             List<Parameter> parameters,
             List<String> hbaLines,
@@ -53,7 +61,7 @@ public final class SettingsCodec {
         Map<String, String> byName = new TreeMap<>();
         for (Parameter parameter : parameters) {
             if (byName.put(parameter.getName(), parameter.getValue()) != null) {
-                throw new CodecException("parameter " + parameter.getName() + " stands twice in the settings");
+                throw new CodecException("parameter " + parameter.getName() + " appears more than once in the settings");
             }
         }
         return Fields.checked(

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The cluster's state to and from the bytes of a snapshot; equal states give equal bytes. Stateless. */
+/**
+ * Encodes the cluster state as the bytes of a Raft snapshot, and decodes it. Equal states produce equal bytes. This
+ * class is stateless.
+ */
 public final class StateCodec {
     private StateCodec() {}
 
@@ -16,9 +19,10 @@ public final class StateCodec {
     }
 
     /**
-     * For a snapshot that only newer agents may open.
+     * Encodes the state for a snapshot that only agents with a minimum format version may open.
      *
-     * @param readers format that an agent has to know to read it, if that is later than the one that the cluster uses
+     * @param readers the format version that an agent must support to read the snapshot; ignored unless it is later
+     *     than the format that the cluster uses
      */
     public static byte[] encode(ClusterState state, int readers) {
         if (readers <= state.formatVersion()) {
@@ -32,18 +36,22 @@ public final class StateCodec {
     }
 
     /**
-     * A state as it was stored.
+     * A cluster state as read from a snapshot.
      *
-     * @param readers format that an agent has to know to read it
+     * @param readers the format version that an agent must support to read the snapshot
      */
     public record Stored(ClusterState state, int readers) {}
 
-    /** @throws CodecException if the bytes are damaged, incomplete, or were written by a newer version */
+    /**
+     * Decodes the cluster state from the bytes of a snapshot.
+     *
+     * @throws CodecException if the bytes are corrupt or incomplete, or were written by a newer version
+     */
     public static ClusterState decode(byte[] bytes) throws CodecException {
         return decodeStored(bytes).state();
     }
 
-    /** As {@link #decode}. */
+    /** Decodes a snapshot like {@link #decode}, and also returns the format version that is required to read it. */
     public static Stored decodeStored(byte[] bytes) throws CodecException {
         var message = Fields.parse("cluster state", io.quorate.proto.v1.ClusterState.parser(), bytes);
         requireKnownFormat(message.getFormatVersion());
@@ -54,12 +62,11 @@ public final class StateCodec {
     private static void requireKnownFormat(int version) throws CodecException {
         if (version > ClusterState.FORMAT_VERSION) {
             throw new CodecException(
-                    "cluster state has format version " + version + ": this version of the agent reads 1 to "
-                            + ClusterState.FORMAT_VERSION + "; it was written by a newer agent");
+                    "cluster state has format version " + version + ", but this agent supports only 1 to " + ClusterState.FORMAT_VERSION + ": it was written by a newer agent");
         }
         if (version < 1) {
             throw new CodecException(
-                    "cluster state has format version " + version + ": allowed is 1 to " + ClusterState.FORMAT_VERSION);
+                    "invalid value \"" + version + "\" for the format version of the cluster state: expected 1 to " + ClusterState.FORMAT_VERSION);
         }
     }
 
@@ -67,7 +74,7 @@ public final class StateCodec {
         int used = message.getUsedFormatVersion();
         if (used < 0 || used > message.getFormatVersion()) {
             throw new CodecException(
-                    "the format that the cluster uses is " + used + ": allowed is 1 to " + message.getFormatVersion());
+                    "invalid value \"" + used + "\" for the format version that the cluster uses: expected 1 to " + message.getFormatVersion());
         }
         return used == 0 ? message.getFormatVersion() : used;
     }
@@ -117,7 +124,7 @@ public final class StateCodec {
                 Fields.required("pause", message.hasPause(), message.getPause(), ModelCodec::fromProto),
                 Fields.optional(message.hasSwitchover(), message.getSwitchover(), ModelCodec::fromProto),
                 Fields.optional(message.hasLastSwitchover(), message.getLastSwitchover(), ModelCodec::fromProto),
-                Fields.count("last switchover's id", message.getLastSwitchoverId()),
+                Fields.count("ID of the last switchover", message.getLastSwitchoverId()),
                 Fields.optional(message.hasVacancy(), message.getVacancy(), ModelCodec::fromProto),
                 Fields.optional(message.hasSync(), message.getSync(), SyncCodec::fromProto),
                 Fields.list(message.getUnreportedList(), ModelCodec::fromProto),
@@ -137,7 +144,7 @@ public final class StateCodec {
         for (io.quorate.proto.v1.Member each : message.getMembersList()) {
             Member member = MemberCodec.fromProto(each);
             if (members.put(member.id(), member) != null) {
-                throw new CodecException("member " + member.id() + " stands twice in the cluster state");
+                throw new CodecException("member " + member.id() + " appears more than once in the cluster state");
             }
         }
         return members;

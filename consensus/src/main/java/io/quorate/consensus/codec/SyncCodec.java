@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Whose promises an election needs, and the commands that change it, to and from their protobuf form. */
+/**
+ * Converts the synchronous replication record, which defines whose promises an election needs, and the commands that
+ * change it to and from protobuf.
+ */
 public final class SyncCodec {
     private SyncCodec() {}
 
@@ -29,16 +32,20 @@ public final class SyncCodec {
                 .build();
     }
 
-    /** @throws CodecException for content that makes no quorum */
+    /**
+     * Converts a synchronous replication record from protobuf.
+     *
+     * @throws CodecException if the content does not describe a valid quorum
+     */
     public static SyncReplication fromProto(io.quorate.proto.v1.SyncReplication message) throws CodecException {
         var epoch = Fields.epoch("established epoch", message.getEpoch());
-        var holder = Fields.node("established holder", message.getHolder());
-        var incarnation = Fields.incarnation("established holder's incarnation", message.getIncarnation());
-        var members = members("established member", message.getMembersList());
+        var holder = Fields.node("lease holder of the established epoch", message.getHolder());
+        var incarnation = Fields.incarnation("incarnation of the lease holder of the established epoch", message.getIncarnation());
+        var members = members("synchronous standby of the established epoch", message.getMembersList());
         long revision =
-                Fields.atLeast(SyncReplication.FIRST_REVISION, "established quorum's revision", message.getRevision());
+                Fields.atLeast(SyncReplication.FIRST_REVISION, "revision of the synchronous replication record", message.getRevision());
         return Fields.checked(
-                "established quorum",
+                "synchronous replication record",
                 () -> new SyncReplication(epoch, holder, incarnation, members, message.getPromises(), revision));
     }
 
@@ -54,9 +61,9 @@ public final class SyncCodec {
 
     static ClusterCommand fromProto(EstablishEpoch message) throws CodecException {
         return new ClusterCommand.EstablishEpoch(
-                Fields.node("establishing holder", message.getHolder()),
+                Fields.node("lease holder of the epoch to establish", message.getHolder()),
                 Fields.epoch("epoch to establish", message.getEpoch()),
-                Fields.incarnation("establishing holder's incarnation", message.getIncarnation()),
+                Fields.incarnation("incarnation of the lease holder of the epoch to establish", message.getIncarnation()),
                 members("standby", message.getStandbysList()),
                 count("acknowledgements", message.getAcknowledgements()));
     }
@@ -77,17 +84,17 @@ public final class SyncCodec {
     static ClusterCommand fromProto(RecordSync message) throws CodecException {
         Set<NodeId> standbys = new TreeSet<>();
         for (String name : message.getStandbysInForceList()) {
-            standbys.add(Fields.node("standby in force", name));
+            standbys.add(Fields.node("synchronous standby in effect", name));
         }
-        int acknowledgements = count("acknowledgements in force", message.getAcknowledgementsInForce());
-        SyncSet inForce = Fields.checked("set in force", () -> new SyncSet(standbys, acknowledgements));
+        int acknowledgements = count("number of acknowledgements in effect", message.getAcknowledgementsInForce());
+        SyncSet inForce = Fields.checked("synchronous standbys in effect", () -> new SyncSet(standbys, acknowledgements));
         return new ClusterCommand.RecordSync(
-                Fields.node("recording holder", message.getHolder()),
-                Fields.epoch("recording holder's epoch", message.getEpoch()),
+                Fields.node("lease holder of the synchronous replication record", message.getHolder()),
+                Fields.epoch("epoch of the synchronous replication record", message.getEpoch()),
                 members("member", message.getMembersList()),
                 count("promises", message.getPromises()),
                 inForce,
-                Fields.atLeast(SyncReplication.FIRST_REVISION, "record's revision", message.getRevision()));
+                Fields.atLeast(SyncReplication.FIRST_REVISION, "revision of the synchronous replication record", message.getRevision()));
     }
 
     private static int count(String field, int value) throws CodecException {
@@ -107,8 +114,8 @@ public final class SyncCodec {
         Map<NodeId, Incarnation> members = new TreeMap<>();
         for (SyncMember message : messages) {
             NodeId node = Fields.node(field, message.getNode());
-            if (members.put(node, Fields.incarnation(field + "'s incarnation", message.getIncarnation())) != null) {
-                throw new CodecException(field + " " + node + " stands twice");
+            if (members.put(node, Fields.incarnation("incarnation of " + field, message.getIncarnation())) != null) {
+                throw new CodecException(field + " " + node + " appears more than once");
             }
         }
         return members;

@@ -4,18 +4,16 @@ import com.google.protobuf.Message;
 import java.util.Collection;
 
 /**
- * Finds fields that this version has no name for. An agent that passed over them would apply another command, or keep another
- * state, than the version that wrote them. Only the log and snapshots are judged so; between agents and clients a field more is
- * harmless.
+ * Rejects protobuf fields that this version does not know. An agent that ignored them would apply a different command,
+ * or keep a different state, than the version that wrote them. This check applies only to the Raft log and to
+ * snapshots; unknown fields are harmless in calls between agents and clients.
  */
 final class UnknownContent {
     private UnknownContent() {}
 
     static void refuse(Message message) throws CodecException {
         if (!message.getUnknownFields().asMap().isEmpty()) {
-            throw new CodecException(message.getDescriptorForType().getName() + " has fields "
-                    + message.getUnknownFields().asMap().keySet()
-                    + " that this version does not know: it was written by a newer version");
+            throw new CodecException(message.getDescriptorForType().getName() + " has unknown fields " + message.getUnknownFields().asMap().keySet() + ": it was written by a newer version");
         }
         for (Object value : message.getAllFields().values()) {
             refuseWithin(value);

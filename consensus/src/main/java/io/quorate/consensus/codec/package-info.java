@@ -1,7 +1,9 @@
 /**
- * The only border between the records and their protobuf form: log commands, snapshots, and what travels between agents.
+ * Converts between the model records and protobuf, for Raft log commands, snapshots and messages between agents. No
+ * other package does this conversion.
  *
- * <p>Unknown content is a {@link io.quorate.consensus.codec.CodecException}, never a default.
+ * <p>Unknown content always causes a {@link io.quorate.consensus.codec.CodecException}. It is never replaced by a
+ * default value.
  */
 @NullMarked
 package io.quorate.consensus.codec;

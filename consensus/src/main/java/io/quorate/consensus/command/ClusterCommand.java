@@ -21,31 +21,35 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What may be proposed to the log. Guards and effects: {@link io.quorate.consensus.statemachine.ClusterStateMachine}. */
+/**
+ * A command that can be proposed to the Raft log. See {@link io.quorate.consensus.statemachine.ClusterStateMachine} for
+ * the preconditions and effects of each command.
+ */
 public sealed interface ClusterCommand {
-    /** The first format that knows a release of the cluster. */
+    /** The first format version that supports detaching the cluster from Quorate. */
     int RELEASE_FORMAT = 3;
 
-    /** The first format that knows that the cluster's database can be replaced. */
+    /** The first format version that supports replacing the cluster's database. */
     int REPLACEMENT_FORMAT = 4;
 
-    /** The first format that knows renewals with a duration of their own. */
+    /** The first format version that supports lease renewals with an explicit duration. */
     int RENEWAL_FORMAT = 5;
 
     <R> R accept(CommandHandler<R> handler);
 
     /**
-     * The first format that has this command, with all that is set in it. It is refused while the cluster uses an earlier one, by agents that
-     * know it as by those that do not: so all of them come to the same state.
+     * Returns the first format version that supports this command and all fields that are set in it. While the cluster
+     * uses an earlier format, every agent rejects the command, whether or not the agent supports it, so that all agents
+     * reach the same state.
      */
     default int formatVersion() {
         return EagerFormat.isNeededBy(this) ? EagerFormat.VERSION : ClusterState.FIRST_FORMAT_VERSION;
     }
 
-    /** Those of eager failover. */
+    /** A command that belongs to eager failover. */
     sealed interface Eager extends ClusterCommand permits UseEagerFailover, DoubtLease {}
 
-    /** Names the cluster, its members and settings; once. */
+    /** Creates the cluster with its name, members and settings. This command is accepted only once. */
     record FoundCluster(String cluster, List<Member> members, ClusterSettings settings) implements ClusterCommand {
         public FoundCluster {
             members = List.copyOf(members);
@@ -58,11 +62,12 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * The first command of a group that survivors of a lost majority have formed: what one of them knew of the cluster.
+     * Initializes a new Raft group that the surviving nodes formed after the majority was lost. It is the group's first
+     * command and carries the cluster state of one survivor.
      *
-     * @param state as {@link io.quorate.consensus.statemachine.QuorumRecovery} makes it
-     * @param logTerm of the last entry that this knowledge rests on, in the group before
-     * @param logIndex of that entry
+     * @param state the state as prepared by {@link io.quorate.consensus.statemachine.QuorumRecovery}
+     * @param logTerm the term of the last entry of the previous Raft group that this state includes
+     * @param logIndex the index of that entry
      */
     record RecoverCluster(ClusterState state, String requestedBy, long logTerm, long logIndex)
             implements ClusterCommand {
@@ -72,7 +77,9 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** Gives the lease of the next epoch to a node; worth nothing until its first renewal is applied. */
+    /**
+     * Grants the lease of the next epoch to a node. The node cannot use the lease until its first renewal is applied.
+     */
     record GrantLease(NodeId holder, Epoch epoch, Evidence evidence, String reason) implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -81,10 +88,10 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * Counts one more renewal.
+     * Renews the lease, which increments its renewal count.
      *
-     * @param position the holder's WAL as it submits; empty when it is not primary yet
-     * @param resumeNumber names the resume that this renewal ends; empty otherwise
+     * @param position the holder's WAL position when it submits the renewal; empty if the holder is not yet primary
+     * @param resumeNumber the number of the cluster resume that this renewal completes; empty if there is none
      */
     record RenewLease(NodeId holder, Epoch epoch, Optional<WalPosition> position, Optional<Long> resumeNumber)
             implements ClusterCommand {
@@ -95,11 +102,13 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * One renewal more, that counts for a duration of its own: a long one before the holder's agent is restarted, and the usual one when it is
-     * back. The holder has no later deadline than that of this renewal when it submits one that makes the lease shorter.
+     * Renews the lease for an explicit duration: a long one before the holder's agent restarts, and the normal one
+     * afterwards. Before the holder submits a renewal that shortens the lease, it makes sure that its own deadline is
+     * no later than the deadline of that renewal.
      *
-     * @param renewalsSeen one that makes the lease shorter is refused after a later renewal, which may have given a later deadline
-     * @param position as in {@link RenewLease}
+     * @param renewalsSeen the renewal count that the holder has seen. A renewal that shortens the lease is rejected if
+     *     another renewal was applied since, because that one may have set a later deadline.
+     * @param position see {@link RenewLease}
      */
     record RenewLeaseFor(
             NodeId holder, Epoch epoch, long renewalsSeen, Duration duration, Optional<WalPosition> position)
@@ -116,11 +125,12 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * The holder gives the lease up; from submitting it on it accepts no write.
+     * Releases the lease. The holder accepts no writes from the moment it submits this command.
      *
-     * @param renewalsSeen refused after a later renewal
-     * @param finalPosition where its WAL ends for good; empty when it does not know
-     * @param successor the standby that was seen to hold everything (switchover)
+     * @param renewalsSeen the renewal count that the holder has seen; the command is rejected if another renewal was
+     *     applied since
+     * @param finalPosition the final end of the holder's WAL; empty if unknown
+     * @param successor in a switchover, the standby that was confirmed to have all WAL
      */
     record ReleaseLease(
             NodeId holder,
@@ -136,7 +146,10 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** The coordinator saw no renewal for the lease's duration; refused if one was applied meanwhile. */
+    /**
+     * Expires the lease because the coordinator saw no renewal for a full lease duration. The command is rejected if a
+     * renewal was applied in the meantime.
+     */
     record ExpireLease(Epoch epoch, long renewalsSeen) implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -144,7 +157,7 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** The holder takes a timeline number that nobody had before, for one promotion. */
+    /** Reserves a timeline number that was never used before, for one promotion of the lease holder. */
     record ReserveTimeline(NodeId holder, Epoch epoch, Timeline timeline) implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -152,7 +165,9 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** The holder has been promoted onto the timeline that it had reserved. Applying it twice changes nothing more. */
+    /**
+     * Records that the lease holder was promoted onto the timeline that it had reserved. This command is idempotent.
+     */
     record ReportPromoted(NodeId holder, Epoch epoch, Timeline timeline, Timeline parentTimeline, Lsn forkLsn)
             implements ClusterCommand {
         @Override
@@ -162,14 +177,14 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * The first holder says which database system this cluster is; once.
+     * Records the cluster's PostgreSQL system identifier. The first lease holder does this once.
      *
-     * @param systemIdentifier as an unsigned number; never 0, which stands for "not known"
+     * @param systemIdentifier an unsigned number; never 0, which means "unknown"
      */
     record RecordSystemIdentifier(NodeId holder, Epoch epoch, long systemIdentifier) implements ClusterCommand {
         public RecordSystemIdentifier {
             if (systemIdentifier == 0) {
-                throw new IllegalArgumentException("system identifier is 0: PostgreSQL never has that one");
+                throw new IllegalArgumentException("invalid value \"0\" for system identifier: expected a nonzero number");
             }
         }
 
@@ -180,11 +195,13 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * The holder's PostgreSQL waits for any {@code acknowledgements} of these standbys, and so many of them have confirmed the end of
-     * the WAL that it recovered. Only then are clients admitted. Applying it twice changes nothing more.
+     * Establishes the epoch. The holder's PostgreSQL waits for any {@code acknowledgements} of the given standbys, and
+     * that many of them have confirmed the end of the WAL that the holder recovered. The primary accepts client
+     * connections only after this. The command is idempotent.
      *
-     * @param incarnation of the holder's data directory
-     * @param standbys S, with the lives of their data directories; empty: the holder is alone
+     * @param incarnation the incarnation of the holder's data directory
+     * @param standbys the synchronous standbys (S) with the incarnations of their data directories; empty if the holder
+     *     has none
      */
     record EstablishEpoch(
             NodeId holder,
@@ -204,13 +221,14 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * The holder of an established epoch changes whose promises an election needs. It may only say so when {@code inForce} is in force
-     * in its PostgreSQL, and enough of those have confirmed all WAL that was written before that.
+     * Changes which standbys' promises an election needs. The holder of an established epoch may submit this command
+     * only when {@code inEffect} is in effect in its PostgreSQL, and enough of those standbys have confirmed all WAL
+     * that was written before that.
      *
-     * @param members V; empty: the holder alone is electable
-     * @param promises q; 0 without members
-     * @param revision of the record that this one replaces; refused when there is a later one. So one that is applied settles what
-     *     became of all that were proposed before it
+     * @param members the standbys whose promises count (V); if empty, only the holder can be elected
+     * @param promises the number of promises required (q); 0 if there are no members
+     * @param revision the revision of the record that this command replaces. The command is rejected if a later
+     *     revision exists, so once a command is applied, no command proposed before it can still take effect.
      */
     record RecordSync(
             NodeId holder, Epoch epoch, Map<NodeId, Incarnation> members, int promises, SyncSet inForce, long revision)
@@ -225,7 +243,7 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** An operator asks for another primary. */
+    /** Starts a switchover or manual failover that an operator requested. */
     record BeginSwitchover(long id, Switchover.Kind kind, Optional<NodeId> from, NodeId to, String requestedBy)
             implements ClusterCommand {
         @Override
@@ -234,7 +252,7 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** The pending switchover has ended, well or not. */
+    /** Records that the pending switchover has succeeded or failed. */
     record EndSwitchover(long id, boolean succeeded, String detail) implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -242,7 +260,7 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** Automatic actions off. */
+    /** Pauses the cluster, which disables automatic actions such as failover. */
     record PauseCluster(String requestedBy) implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -250,7 +268,10 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** Automatic actions on again, once the holder (if any) has renewed. */
+    /**
+     * Resumes the cluster. Automatic actions are enabled again once the lease holder, if there is one, has renewed the
+     * lease.
+     */
     record ResumeCluster(String requestedBy) implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -259,10 +280,11 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * Takes a node in: from then on it may join.
+     * Adds a node to the cluster membership, which allows the node to join.
      *
-     * @param member under the next Raft incarnation that nobody ever had
-     * @param inPlaceOf a member that leaves at the same time; may have the same name, when its disks are lost
+     * @param member the new member, with the next unused Raft incarnation
+     * @param inPlaceOf a member that is removed at the same time; it may have the same name, if that node has lost its
+     *     disks
      */
     record AddMember(Member member, Optional<NodeId> inPlaceOf, String requestedBy) implements ClusterCommand {
         @Override
@@ -271,7 +293,7 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** The node is no member any more, and leaves the Raft group. */
+    /** Removes a node from the cluster membership. The node then leaves the Raft group. */
     record RemoveMember(NodeId node, String requestedBy) implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -279,7 +301,7 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** Gives a member another part to play. */
+    /** Changes a member's priority, its eligibility as a synchronous standby, or its maintenance mode. */
     record ChangeMember(Member.Change change, String requestedBy) implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -288,9 +310,10 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * Changes PostgreSQL's configuration on all nodes.
+     * Changes the cluster-wide PostgreSQL configuration.
      *
-     * @param version the whole of it, under the next number: refused when there is a later one already
+     * @param version the complete configuration with the next version number; the command is rejected if another
+     *     version was recorded first
      */
     record ChangeSettings(SettingsVersion version) implements ClusterCommand {
         @Override
@@ -300,8 +323,9 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * Has the cluster use a later format. Only when every member knows it, and has stored its log so that no older agent can open it: one that
-     * does not know this command would refuse what the others apply.
+     * Switches the cluster to a later format version. Propose this only when every member supports the format and has
+     * stored its Raft log so that no older agent can open it. An agent that does not know this command would reject
+     * commands that the other agents apply.
      */
     record UseFormat(int version) implements ClusterCommand {
         @Override
@@ -311,8 +335,8 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * A person ends the cluster: the holder's data are to go back to their owner. From then on nobody else is given the lease, and nothing is
-     * changed.
+     * Starts detaching the cluster from Quorate at an operator's request, so that the lease holder's data directory can
+     * run without an agent. From then on the lease is not granted to any other node, and the cluster cannot be changed.
      */
     record ReleaseCluster(NodeId holder, Epoch epoch, String requestedBy) implements ClusterCommand {
         @Override
@@ -326,7 +350,10 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** The cluster goes on: refused once the release has finished. */
+    /**
+     * Cancels a pending detach, so that the cluster continues normally. The command is rejected once the detach has
+     * finished.
+     */
     record CancelClusterRelease(String requestedBy) implements ClusterCommand {
         @Override
         public int formatVersion() {
@@ -340,10 +367,11 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * The holder's server is down, and its data still fenced. Only when this is applied may the fence go: so nobody who holds the lease later
-     * can meet them writable.
+     * Finishes the detach. The holder's server is stopped and its data directory is still fenced. The fence may be
+     * removed only after this command is applied, so that the data is never writable while another node holds the
+     * lease.
      *
-     * @param finalPosition where its WAL ends; empty when that is not known
+     * @param finalPosition the end of the holder's WAL; empty if unknown
      */
     record FinishClusterRelease(NodeId holder, Epoch epoch, Optional<WalPosition> finalPosition)
             implements ClusterCommand {
@@ -358,7 +386,10 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** The holder's server is down, and its data go on in another database system, which is fenced and which no other node has. */
+    /**
+     * Records that the holder's data now has a new system identifier, for example after a major upgrade. The holder's
+     * server is stopped, the new data directory is fenced, and no other node has a copy of it.
+     */
     record ReplaceDatabase(DatabaseReplacement replacement) implements ClusterCommand {
         @Override
         public int formatVersion() {
@@ -371,7 +402,7 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** Changes nothing: its application proves that the proposer reaches a majority. */
+    /** A no-op command. Applying it proves that the proposer can reach a majority of the voters. */
     record Observe() implements ClusterCommand {
         @Override
         public <R> R accept(CommandHandler<R> handler) {
@@ -380,10 +411,11 @@ public sealed interface ClusterCommand {
     }
 
     /**
-     * Appends to the cluster's log of decisions, for people.
+     * Appends decisions to the cluster's event log, which is only informational.
      *
-     * @param after number of the last decision before these: refused when others have been recorded since
-     * @param decisions as many as {@link DecisionBatch#fitting} lets through, and at least one
+     * @param after the number of the last recorded decision; the command is rejected if other decisions were recorded
+     *     since
+     * @param decisions at least one decision, and no more than {@link DecisionBatch#fitting} allows
      */
     record RecordDecisions(long after, List<LoggedDecision> decisions) implements ClusterCommand {
         public RecordDecisions {

@@ -28,7 +28,7 @@ import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
 import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
 
-/** One method for each command. */
+/** A visitor with one method for each type of command. */
 public interface CommandHandler<R> {
     R foundCluster(FoundCluster command);
 

@@ -5,16 +5,16 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** How many decisions one command may have, so that an entry of the log stays small. */
+/** Limits the number of decisions in one command, so that Raft log entries stay small. */
 public final class DecisionBatch {
     private static final int MOST_AT_ONCE = 20;
 
-    /** The longest decision has half of them. */
+    /** The longest possible decision uses about half of this limit. */
     private static final int MOST_CHARACTERS = 16_000;
 
     private DecisionBatch() {}
 
-    /** The first ones of these, as many as one command may have. */
+    /** Returns as many decisions from the start of the collection as fit into one command. */
     public static List<LoggedDecision> fitting(Collection<LoggedDecision> decisions) {
         List<LoggedDecision> first = new ArrayList<>();
         int characters = 0;
@@ -28,11 +28,14 @@ public final class DecisionBatch {
         return first;
     }
 
-    /** @throws IllegalArgumentException for none, and for more than fit */
+    /**
+     * Checks that the decisions fit into one command.
+     *
+     * @throws IllegalArgumentException if the list is empty or too large
+     */
     static void require(List<LoggedDecision> decisions) {
         if (decisions.isEmpty() || fitting(decisions).size() < decisions.size()) {
-            throw new IllegalArgumentException(decisions.size() + " decisions: allowed are 1 to " + MOST_AT_ONCE
-                    + ", of " + MOST_CHARACTERS + " characters together");
+            throw new IllegalArgumentException("invalid batch of " + decisions.size() + " events: expected 1 to " + MOST_AT_ONCE + " events with at most " + MOST_CHARACTERS + " characters in total");
         }
     }
 }

@@ -3,10 +3,12 @@ package io.quorate.consensus.command;
 import io.quorate.consensus.model.Epoch;
 
 /**
- * Opens an election while the lease is held. The holder's next renewal closes it, a grant ends the lease. It is safe at any moment, also when the
- * holder is well.
+ * Marks the lease holder as suspected of having failed, which starts an election while the lease is still held. The
+ * holder's next renewal cancels the election, and a grant ends the lease. This command is safe at any time, even if the
+ * holder is healthy.
  *
- * @param renewalsSeen refused after a later renewal
+ * @param renewalsSeen the renewal count that the proposer has seen; the command is rejected if another renewal was
+ *     applied since
  */
 public record DoubtLease(Epoch epoch, long renewalsSeen) implements ClusterCommand.Eager {
     @Override

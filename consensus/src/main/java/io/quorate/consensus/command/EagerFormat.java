@@ -1,12 +1,16 @@
 package io.quorate.consensus.command;
 
-/** The first format that knows eager failover. */
+/** Defines the first format version that supports eager failover, and which commands require it. */
 public final class EagerFormat {
     public static final int VERSION = 6;
 
     private EagerFormat() {}
 
-    /** By its kind, or by a field that is set in it. No cluster is founded in this format, so none with the setting: it is recorded afterwards. */
+    /**
+     * Returns true if the command requires this format, because of its type or a field that is set in it. No cluster is
+     * created in this format, so eager failover cannot be part of the initial settings; it is enabled by a later
+     * command.
+     */
     static boolean isNeededBy(ClusterCommand command) {
         if (command instanceof ClusterCommand.GrantLease grant) {
             return grant.evidence().promises().stream()

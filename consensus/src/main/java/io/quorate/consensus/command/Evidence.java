@@ -4,12 +4,18 @@ import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
 
-/** Why a grant is right; stands in the command so that every replica judges it alike. */
+/**
+ * The justification for a lease grant. It is part of the command, so that every replica validates the grant in the same
+ * way.
+ */
 public sealed interface Evidence {
 
     <R> R accept(Handler<R> handler);
 
-    /** The promises that it rests on, each node's once; none for the first primary. */
+    /**
+     * Returns the election promises that the grant is based on, at most one per node. The list is empty for the first
+     * primary.
+     */
     List<Promise> promises();
 
     default Optional<Promise> promiseOf(NodeId node) {
@@ -18,7 +24,10 @@ public sealed interface Evidence {
                 .findFirst();
     }
 
-    /** The cluster has no data yet, or exactly one node brings some: nobody can be ahead of the grantee. */
+    /**
+     * Evidence for the first grant: the cluster has no data yet, or exactly one node has data, so no node can be ahead
+     * of the grantee.
+     */
     record FirstPrimary() implements Evidence {
         @Override
         public List<Promise> promises() {
@@ -31,7 +40,10 @@ public sealed interface Evidence {
         }
     }
 
-    /** Promises of data members, the grantee's among them; the grantee is not behind any. */
+    /**
+     * Evidence that consists of the promises of data members, including the grantee. The grantee's WAL is not behind
+     * that of any of these members.
+     */
     record Promises(List<Promise> promises) implements Evidence {
         public Promises {
             promises = List.copyOf(promises);
@@ -43,7 +55,9 @@ public sealed interface Evidence {
         }
     }
 
-    /** An operator named the node in the pending failover and accepts what it lacks. */
+    /**
+     * Evidence for a manual failover: an operator chose the node and accepts the loss of any WAL that the node lacks.
+     */
     record OperatorChoice(long switchoverId, List<Promise> promises) implements Evidence {
         public OperatorChoice {
             promises = List.copyOf(promises);
@@ -55,7 +69,7 @@ public sealed interface Evidence {
         }
     }
 
-    /** One method for each case. */
+    /** A visitor with one method for each type of evidence. */
     interface Handler<R> {
         R firstPrimary(FirstPrimary evidence);
 

@@ -7,16 +7,18 @@ import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
 /**
- * A node's word, given in a vacancy or a doubt and kept over restarts: it receives nothing more from a primary of an older epoch.
+ * A node's promise in an election that it will receive no more WAL from a primary of an older epoch. A node makes the
+ * promise when no node holds the lease or the holder is suspected, and the promise survives restarts.
  *
- * @param position where its WAL ends, read after it had stopped receiving
- * @param incarnation the life of its data directory in which it says so
- * @param epoch the one that is to be granted next
- * @param renewals of the doubted lease: it binds, and counts, until there is one more. Empty in a vacancy: it binds for good
+ * @param position the end of the node's WAL, read after its WAL receiver had stopped
+ * @param incarnation the incarnation of the node's data directory when it made the promise
+ * @param epoch the epoch that will be granted next
+ * @param renewals the renewal count of the suspected lease; the promise is binding, and counts, only until the next
+ *     renewal. Empty if no node holds the lease, in which case the promise is binding permanently.
  */
 public record Promise(
         NodeId node, WalPosition position, Incarnation incarnation, Epoch epoch, Optional<Long> renewals) {
-    /** One of a vacancy. */
+    /** Creates a promise for an election in which no node holds the lease. */
     public Promise(NodeId node, WalPosition position, Incarnation incarnation, Epoch epoch) {
         this(node, position, incarnation, epoch, Optional.empty());
     }

@@ -11,14 +11,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** What several {@link Promise}s come to together. */
+/** Evaluates whether a set of {@link Promise}s is sufficient for a safe election. */
 public final class Promises {
     private Promises() {}
 
     /**
-     * They hold every acknowledged write between them, so far as an epoch was ever established: they satisfy the record of the last one
-     * that was ({@link SyncReplication#isSatisfiedBy}); or they are those of a later holder that was chosen with everything, still has the
-     * life and the WAL that it was chosen with, and was never established: nobody was told that anything is safe in its epoch.
+     * Returns true if an epoch was ever established and the promising nodes together have every acknowledged write.
+     * This is the case if the promises satisfy the record of the last established epoch
+     * ({@link SyncReplication#isSatisfiedBy}). It is also the case if they include the promise of a later lease holder
+     * that had every acknowledged write when it was elected, still has the same incarnation and WAL, and never
+     * established its epoch, so that no write was acknowledged in that epoch.
      */
     public static boolean holdEverything(ClusterState state, Collection<Promise> promises) {
         Map<NodeId, Incarnation> lives = new HashMap<>();
@@ -38,7 +40,10 @@ public final class Promises {
                                 state, promise, last.get().completeness().get()));
     }
 
-    /** A data directory that somebody has put back as it was before may have kept its life. */
+    /**
+     * Returns true if the node still has the incarnation and the WAL that it was elected with. The position must be
+     * checked too, because a data directory that was restored to an earlier state may have kept its incarnation.
+     */
     private static boolean isAsComplete(ClusterState state, Promise promise, Completeness then) {
         return promise.incarnation().equals(then.incarnation())
                 && state.walHistory().compare(promise.position(), then.position()) >= 0;

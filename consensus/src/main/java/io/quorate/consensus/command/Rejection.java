@@ -1,25 +1,28 @@
 package io.quorate.consensus.command;
 
-/** Why a command was refused: a value, never an exception (an exception in apply stops a Ratis server). */
+/**
+ * The reason why a command was rejected. It is a value rather than an exception, because an exception while applying an
+ * entry stops a Ratis server.
+ */
 public record Rejection(Code code, String detail) {
 
-    /** Stable names; they travel between agents of different versions. */
+    /** The rejection codes. The names must not change, because agents of different versions exchange them. */
     public enum Code {
         NOT_FOUNDED,
         ALREADY_FOUNDED,
-        /** The cluster's name or its members cannot make a cluster. */
+        /** The cluster name or the member list is invalid. */
         TOPOLOGY_NOT_VALID,
-        /** What a recovery of the quorum would begin with is not what one begins with. */
+        /** The initial state of a quorum recovery is invalid. */
         RECOVERY_NOT_VALID,
         UNKNOWN_MEMBER,
-        /** Another member has this name, this address, or this Raft incarnation. */
+        /** Another member already has this name, address or Raft incarnation. */
         MEMBER_EXISTS,
         NOT_A_DATA_MEMBER,
         LEASE_IS_HELD,
         NO_LEASE,
-        /** An election is open while the lease is held. */
+        /** The lease holder is suspected of having failed, and an election is in progress. */
         LEASE_IS_DOUBTED,
-        /** This lease has to run out. */
+        /** Eager failover does not apply to this lease, so the lease has to expire. */
         NOT_TO_BE_DOUBTED,
         NOT_THE_HOLDER,
         STALE_EPOCH,
@@ -29,25 +32,37 @@ public record Rejection(Code code, String detail) {
         TIMELINE_IN_USE,
         TIMELINE_NOT_RESERVED,
         SYSTEM_IDENTIFIER_DIFFERS,
-        /** The epoch is not promoted, not established, or established otherwise. */
+        /**
+         * The lease holder has not been promoted, the epoch is not established, or the epoch was established with
+         * different values.
+         */
         NOT_ESTABLISHED,
-        /** Another record of the same kind was applied since: of whose promises count, of what was decided, or of PostgreSQL's settings. */
+        /**
+         * Another command has changed the same record in the meantime: the synchronous replication record, the event
+         * log or the PostgreSQL settings.
+         */
         RECORDED_MEANWHILE,
-        /** Members, promises and what PostgreSQL waits for would not meet. */
+        /**
+         * The standbys that acknowledge a commit and the standbys that promise in an election would not be guaranteed
+         * to overlap.
+         */
         QUORUM_NOT_SAFE,
-        /** Too few promises to know that every acknowledged write is among them. */
+        /** There are too few promises to guarantee that the promising nodes have every acknowledged write. */
         TOO_FEW_PROMISES,
         PAUSED,
         NOT_PAUSED,
         SWITCHOVER_PENDING,
         NO_SUCH_SWITCHOVER,
-        /** The cluster is being given back to its owner, or has been. */
+        /** The cluster is being detached from Quorate, or has been detached. */
         RELEASED,
-        /** Nobody gives the cluster back, or not this node's data. */
+        /** No detach is in progress, or the detach is for another node's data. */
         NOT_RELEASED,
-        /** Not a refusal but a fault of this program: the command would have broken what must always hold. */
+        /**
+         * The command would have violated an invariant of the cluster state. This indicates a bug in Quorate, not a
+         * normal rejection.
+         */
         INVARIANT_BROKEN,
-        /** The bytes could not be read as a command of this version. */
+        /** This version could not decode the bytes as a command. */
         NOT_UNDERSTOOD
     }
 

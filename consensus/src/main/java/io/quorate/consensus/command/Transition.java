@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What applying a command comes to: the next state, or the same one with a reason.
+ * The result of applying a command: either the next state, or the unchanged state with the reason for the rejection.
  *
- * <p>Whoever applies commands has to ask {@link #breaksInvariant} first: then the log of this node is dead, and the agent fences
- * and stops.
+ * <p>Code that applies commands must check {@link #breaksInvariant} first. If it returns true, the Raft log of this
+ * node has failed, and the agent fences PostgreSQL and exits.
  */
 public record Transition(ClusterState state, Optional<Rejection> rejection) {
     public static Transition applied(ClusterState next) {
@@ -19,7 +19,10 @@ public record Transition(ClusterState state, Optional<Rejection> rejection) {
         return new Transition(unchanged, Optional.of(new Rejection(code, detail)));
     }
 
-    /** The command was not refused; its effect would have been wrong. The state stays as it was. */
+    /**
+     * Returns the result for a command that passed its preconditions but would have violated an invariant. The state is
+     * unchanged.
+     */
     public static Transition broken(ClusterState unchanged, List<String> violations) {
         return rejected(unchanged, Rejection.Code.INVARIANT_BROKEN, String.join("; ", violations));
     }

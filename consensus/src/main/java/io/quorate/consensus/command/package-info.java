@@ -1,7 +1,9 @@
 /**
- * What may be proposed to the log, why it may be refused, and what applying it comes to.
+ * Defines the commands that can be proposed to the Raft log, the reasons for rejecting them, and the result of applying
+ * them.
  *
- * <p>Commands are guarded facts: each may be proposed twice, and its guard decides against the state that it meets. Values only.
+ * <p>Every command carries preconditions that are checked against the state at the time it is applied, so proposing a
+ * command twice is safe. This package contains only value types.
  */
 @NullMarked
 package io.quorate.consensus.command;

@@ -2,5 +2,8 @@ package io.quorate.consensus.log;
 
 import io.quorate.consensus.model.ClusterState;
 
-/** A state and the index of the last log entry that made it; 0 before the first. */
+/**
+ * A cluster state and the index of the last Raft log entry that was applied to it. The index is 0 before the first
+ * entry.
+ */
 public record AppliedState(long index, ClusterState state) {}

@@ -8,46 +8,48 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * One node's view of the replicated log. Thread-safe.
+ * One node's view of the Raft log. Implementations are thread-safe.
  *
- * <p>Only the outcome of a proposal proves anything about the cluster. {@link #applied} and {@link #leadership} are hints: what
- * this node has seen so far.
+ * <p>Only the outcome of a proposal is authoritative. {@link #applied} and {@link #leadership} return what this node
+ * has seen so far, which may be stale.
  */
 public interface ClusterLog extends AutoCloseable {
 
     /**
-     * Proposes a command at this node, which has to lead.
+     * Proposes a command on this node, which must be the Raft leader.
      *
-     * <p>Never completes exceptionally. After {@code deadline} the outcome is {@link ProposalOutcome.Unknown}: the command may
-     * still be applied later. Proposing the same command twice is safe: commands are guarded.
+     * <p>The future never completes exceptionally. After {@code deadline} the outcome is
+     * {@link ProposalOutcome.Unknown}, and the command may still be applied later. Proposing the same command twice is
+     * safe, because every command carries its preconditions.
      */
     CompletableFuture<ProposalOutcome> propose(ClusterCommand command, Duration deadline);
 
-    /** The last state that this node has applied; it may be old. */
+    /** Returns the latest state that this node has applied. The state may be stale. */
     AppliedState applied();
 
-    /** Who leads, as far as this node knows. */
+    /** Returns the current Raft leadership, as far as this node knows. */
     Leadership leadership();
 
     /**
-     * Calls the listener after every application and every change of leadership, on a thread of the log's own; it must not block.
-     * Changes in quick succession may be told as one, with the newest state. A listener that throws is logged and called again.
+     * Registers a listener that is called after every applied command and every leadership change. The listener runs on
+     * a thread owned by the log and must not block. Several changes in quick succession may be reported in one call,
+     * with the newest state. If the listener throws, the exception is logged and the listener stays registered.
      */
     void subscribe(Consumer<AppliedState> listener);
 
     /**
-     * Moves leadership to another voter; only the leader can. Completes with true when the other has taken over, false when not
-     * or when this node does not lead. Never completes exceptionally.
+     * Transfers Raft leadership to another voter. The future completes with true once that voter has taken over, and
+     * with false if it has not or if this node is not the leader. It never completes exceptionally.
      */
     CompletableFuture<Boolean> transferLeadership(NodeId to, Duration deadline);
 
-    /** Whether this member takes part in votes under its recorded Raft identity, as far as this node knows. */
+    /** Returns true if the member is a Raft voter under its recorded Raft identity, as far as this node knows. */
     boolean isVoter(Member member);
 
-    /** Whether the log behind this node still works; cheap, callable at any time. */
+    /** Returns whether the Raft log on this node still works. This method is cheap and can be called at any time. */
     LogHealth health();
 
-    /** Stops taking part. Idempotent; waits at most a few seconds. */
+    /** Stops this node's participation in the Raft group. This method is idempotent and waits at most a few seconds. */
     @Override
     void close();
 }

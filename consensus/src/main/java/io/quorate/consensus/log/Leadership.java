@@ -4,8 +4,8 @@ import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
 /**
- * Who leads the Raft group, as one node sees it.
+ * The leadership of the Raft group, as seen by one node.
  *
- * @param isSelfReady this node leads and has applied the first entry of its term
+ * @param isSelfReady true if this node is the leader and has applied the first entry of its term
  */
 public record Leadership(long term, Optional<NodeId> leader, boolean isSelfReady) {}

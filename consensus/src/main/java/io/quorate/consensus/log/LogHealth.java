@@ -1,11 +1,14 @@
 package io.quorate.consensus.log;
 
-/** Whether the log works on this node. */
+/** Indicates whether the Raft log works on this node. */
 public sealed interface LogHealth {
 
-    /** Takes part. */
+    /** The node is participating in the Raft group. */
     record Healthy() implements LogHealth {}
 
-    /** The Raft server inside this process is dead and will not come back: the agent must fence, and exit non-zero. */
+    /**
+     * The Raft server in this process has failed permanently. The agent must fence PostgreSQL and exit with a nonzero
+     * status.
+     */
     record Dead(String reason) implements LogHealth {}
 }

@@ -1,13 +1,14 @@
 package io.quorate.consensus.log;
 
-/** What this node has stored of the log. Thread-safe. */
+/** Controls the on-disk format of this node's Raft log. Implementations are thread-safe. */
 public interface LogStorage {
-    /** The format that an agent has to know to open it. */
+    /** Returns the format version that an agent must support to open the stored Raft log. */
     int format();
 
     /**
-     * Has this node store its log so that only agents which know this format can open it. Returns at once; {@link #format} tells when it is so.
-     * There is no way back: an earlier format changes nothing.
+     * Requests that the Raft log be stored so that only agents that support the given format version can open it. This
+     * method returns immediately; {@link #format} shows when the change is complete. The change cannot be undone, so
+     * requesting an earlier version has no effect.
      */
     void storeInFormat(int version);
 }

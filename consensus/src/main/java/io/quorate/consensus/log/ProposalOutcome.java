@@ -4,17 +4,17 @@ import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
-/** What a proposal came to. */
+/** The outcome of proposing a command to the Raft log. */
 public sealed interface ProposalOutcome {
 
     <R> R accept(Handler<R> handler);
 
-    /** True only when the command is known to have been applied. */
+    /** Returns true only if the command is known to have been applied. */
     default boolean isApplied() {
         return this instanceof Applied;
     }
 
-    /** Committed by a majority and applied without objection, at this index of the log. */
+    /** The command was committed by a majority and applied successfully at this Raft log index. */
     record Applied(long index) implements ProposalOutcome {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -22,7 +22,7 @@ public sealed interface ProposalOutcome {
         }
     }
 
-    /** Committed by a majority; its guard refused it. */
+    /** The command was committed by a majority, but the state machine rejected it because a precondition failed. */
     record Rejected(long index, Rejection rejection) implements ProposalOutcome {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -30,7 +30,7 @@ public sealed interface ProposalOutcome {
         }
     }
 
-    /** Nothing was submitted: this node does not lead, or is handing that over. */
+    /** The command was not submitted, because this node is not the Raft leader or is transferring leadership. */
     record NotLeader(Optional<NodeId> leader) implements ProposalOutcome {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -38,7 +38,7 @@ public sealed interface ProposalOutcome {
         }
     }
 
-    /** Submitted, and perhaps applied, now or later. */
+    /** The command was submitted, but its outcome is unknown. It may have been applied, or may be applied later. */
     record Unknown(String reason) implements ProposalOutcome {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -46,7 +46,7 @@ public sealed interface ProposalOutcome {
         }
     }
 
-    /** One method for each outcome. */
+    /** A visitor with one method for each outcome. */
     interface Handler<R> {
         R applied(Applied outcome);
 

@@ -1,8 +1,9 @@
 /**
- * The port to the replicated log: propose a command, see what has been applied, who leads.
+ * Defines the interface to the Raft log: proposing a command, reading the applied state, and finding the leader.
  *
- * <p>Its adapter is {@code io.quorate.consensus.ratis}. Tests and simulations have logs in memory, {@code InMemoryLogs} among the tests of
- * this package, which pass the same contract. Start reading at {@link io.quorate.consensus.log.ClusterLog}.
+ * <p>The implementation is in {@code io.quorate.consensus.ratis}. Tests and simulations use in-memory logs
+ * ({@code InMemoryLogs} in the tests of this package), which pass the same contract tests. Start reading at
+ * {@link io.quorate.consensus.log.ClusterLog}.
  */
 @NullMarked
 package io.quorate.consensus.log;

@@ -1,19 +1,20 @@
 package io.quorate.consensus.model;
 
 /**
- * The cluster ends, or has ended: one node's data go back to their owner, who goes on without Quorate. All others stay fenced.
+ * Records that the cluster is being detached from Quorate, or has been. One node's data directory continues without
+ * Quorate, and all other nodes stay fenced.
  *
- * @param holder of the lease, whose data these are
- * @param epoch of that lease
- * @param isFinished from then on the data may be writable outside the cluster, and there is no way back
+ * @param holder the lease holder, whose data directory is detached
+ * @param epoch the epoch of that lease
+ * @param isFinished true once the data may be writable outside the cluster; the detach can then no longer be cancelled
  */
 public record ClusterRelease(NodeId holder, Epoch epoch, String requestedBy, boolean isFinished) {
 
-    /** A sentence for people, without its full stop. */
+    /** Returns a description for operators, as a sentence without a final period. */
     public String words() {
         return isFinished
-                ? requestedBy + " has released the cluster: its data are those of " + holder
-                : requestedBy + " releases the cluster: the data of " + holder + " go back to their owner";
+                ? requestedBy + " has detached the cluster from Quorate: the current data is on " + holder
+                : requestedBy + " is detaching the cluster from Quorate: the data on " + holder + " will no longer be managed";
     }
 
     public ClusterRelease finished() {

@@ -3,15 +3,18 @@ package io.quorate.consensus.model;
 import java.time.Duration;
 
 /**
- * Settings that hold for the whole cluster. Combinations whose lease arithmetic is unsafe cannot be built (see {@link
- * LeaseArithmetic}).
+ * The lease and durability settings of the cluster. The constructor rejects lease timings that are unsafe (see
+ * {@link LeaseArithmetic}).
  *
  * @param leaseDuration how long a lease lasts without a renewal
- * @param leaseMargin how long before its end the holder stops writing
- * @param acknowledgements how many standbys have to acknowledge a write, 1 or more; fewer where there are fewer, unless the
- *     durability is {@link Durability#STRICT}; of no effect with {@link Durability#ASYNC}
- * @param maxLagOnFailoverBytes how much WAL an automatic failover may give up with {@link Durability#ASYNC}, as far as it is known
- * @param eagerFailover a lease may be doubted, and the next one granted before it has run out
+ * @param leaseMargin how long before the end of the lease the holder stops accepting writes
+ * @param acknowledgements how many standbys must acknowledge a write, at least 1. The number is reduced if fewer
+ *     standbys are available, unless the durability is {@link Durability#STRICT}. It has no effect with
+ *     {@link Durability#ASYNC}.
+ * @param maxLagOnFailoverBytes the maximum known amount of WAL that an automatic failover may lose with
+ *     {@link Durability#ASYNC}
+ * @param eagerFailover true if a lease holder may be suspected of having failed, and the next lease granted before the
+ *     current one expires
  */
 public record ClusterSettings(
         Duration leaseDuration,
@@ -30,15 +33,15 @@ public record ClusterSettings(
         LeaseArithmetic.check(leaseDuration, leaseMargin, renewalInterval);
         if (acknowledgements < 1 || acknowledgements > MOST_ACKNOWLEDGEMENTS) {
             throw new IllegalArgumentException(
-                    "acknowledgements is " + acknowledgements + ": allowed is 1 to " + MOST_ACKNOWLEDGEMENTS);
+                    "invalid value \"" + acknowledgements + "\" for acknowledgements: expected an integer from 1 to " + MOST_ACKNOWLEDGEMENTS);
         }
         if (maxLagOnFailoverBytes < 0) {
             throw new IllegalArgumentException(
-                    "max_lag_on_failover is " + maxLagOnFailoverBytes + " bytes: allowed is 0 or more");
+                    "invalid value \"" + maxLagOnFailoverBytes + "\" for max_lag_on_failover: expected 0 or more bytes");
         }
     }
 
-    /** Without eager failover. */
+    /** Creates settings with eager failover disabled. */
     public ClusterSettings(
             Duration leaseDuration,
             Duration leaseMargin,

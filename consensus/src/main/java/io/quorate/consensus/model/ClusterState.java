@@ -10,26 +10,32 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * What the cluster agrees on: the state of the replicated state machine. Immutable; no clock has a say in it.
+ * The state of the replicated state machine, on which all nodes agree. It is immutable and does not depend on any
+ * clock.
  *
- * @param formatVersion the format that the cluster uses: every member knows its commands, and those of a later one are refused
- * @param cluster name of the cluster; empty before it is founded
- * @param systemIdentifier PostgreSQL's, as an unsigned number; empty until the first primary has recorded it
- * @param members by name, in order
- * @param lease the live lease; empty in a vacancy
- * @param lastEpoch epoch of the last grant
- * @param history promotions, oldest first, at most {@link #MAX_HISTORY}
- * @param sync whose promises an election needs; empty until the first epoch is established
- * @param unreported timeline numbers that were reserved and no promotion was reported for, oldest first, at most {@link
- *     #MAX_HISTORY}: WAL on one of them belongs to the epoch that it was reserved in
- * @param decisions what was decided, for people
- * @param lastRaftIncarnation the highest that a member was ever given, by which a returning node is never taken for the one before
- * @param departed members that have left, the last one last, at most {@link #MAX_DEPARTED}; also those that a recovery gave up
- * @param settingsVersions PostgreSQL's configuration on all nodes: the last versions, oldest first, at most {@link
- *     #MAX_SETTINGS_VERSIONS}
- * @param release present when the cluster is being given back to its owner, or has been
- * @param replacements how the data went on in other database systems, oldest first, at most {@link #MAX_REPLACEMENTS}
- * @param vacancy how the last lease ended; present only while there is no lease and there has been one
+ * @param formatVersion the format version that the cluster uses. Every member supports its commands, and commands of a
+ *     later version are rejected.
+ * @param cluster the cluster name; empty before the cluster is created
+ * @param systemIdentifier the PostgreSQL system identifier, as an unsigned number; empty until the first primary has
+ *     recorded it
+ * @param members the members, sorted by name
+ * @param lease the current lease; empty if no node holds the lease
+ * @param lastEpoch the epoch of the last grant
+ * @param history the promotions, oldest first, at most {@link #MAX_HISTORY}
+ * @param sync defines whose promises an election needs; empty until the first epoch is established
+ * @param unreported reserved timelines for which no promotion was reported, oldest first, at most {@link #MAX_HISTORY}.
+ *     WAL on such a timeline belongs to the epoch in which the timeline was reserved.
+ * @param decisions the event log, which is only informational
+ * @param lastRaftIncarnation the highest Raft incarnation ever assigned to a member; it ensures that a node that
+ *     rejoins is never mistaken for its predecessor
+ * @param departed removed members, including those dropped by a quorum recovery, oldest first, at most
+ *     {@link #MAX_DEPARTED}
+ * @param settingsVersions the latest versions of the cluster-wide PostgreSQL configuration, oldest first, at most
+ *     {@link #MAX_SETTINGS_VERSIONS}
+ * @param release present if the cluster is being detached from Quorate, or has been
+ * @param replacements the changes of the system identifier, such as major upgrades, oldest first, at most
+ *     {@link #MAX_REPLACEMENTS}
+ * @param vacancy how the last lease ended; present only if there has been a lease and no node holds one now
  */
 public record ClusterState(
         int formatVersion,
@@ -54,9 +60,9 @@ public record ClusterState(
         List<SettingsVersion> settingsVersions,
         Optional<ClusterRelease> release,
         List<DatabaseReplacement> replacements) {
-    /** The latest format that this program knows. */
+    /** The latest format version that this version of Quorate supports. */
     public static final int FORMAT_VERSION = 6;
-    /** Every cluster begins with it. */
+    /** The format version in which every cluster is created. */
     public static final int FIRST_FORMAT_VERSION = 1;
 
     public static final int MAX_HISTORY = 1000;
@@ -64,7 +70,7 @@ public record ClusterState(
     public static final int MAX_SETTINGS_VERSIONS = 20;
     public static final int MAX_REPLACEMENTS = 20;
 
-    /** Before the cluster is founded. */
+    /** The state before the cluster is created. */
     public static final ClusterState EMPTY = new ClusterState(
             FIRST_FORMAT_VERSION,
             "",
@@ -102,20 +108,23 @@ public record ClusterState(
         return !cluster.isEmpty();
     }
 
-    /** How often the quorum was lost and recovered. */
+    /** Returns the number of quorum recoveries that the cluster has gone through. */
     public int recovery() {
         return lastEpoch.recovery();
     }
 
     /**
-     * The quorum was recovered and no epoch has been established since: whose promises make an election safe is not known, so it needs
-     * those of {@linkplain #survivors all survivors}.
+     * Returns true if no epoch has been established since a quorum recovery. It is then unknown whose promises make an
+     * election safe, so an election needs the promises of {@linkplain #survivors all survivors}.
      */
     public boolean isRecordLost() {
         return recovery() > 0 && sync.isEmpty();
     }
 
-    /** Nobody has been granted anything since the quorum was recovered: the end of the last lease was waited for by nobody. */
+    /**
+     * Returns true if no lease has been granted since a quorum recovery. In that case no coordinator has waited for the
+     * last lease to expire.
+     */
     public boolean hasJustBeenRecovered() {
         return isRecordLost()
                 && lastTimeline
@@ -125,8 +134,8 @@ public record ClusterState(
     }
 
     /**
-     * The members with a PostgreSQL with which the group of a recovery began, in order; a set of the caller's own. Who joined later has nothing
-     * that it did not get from them.
+     * Returns the data members that formed the new Raft group in a quorum recovery, as a new sorted set. Members that
+     * joined later have only data that they copied from these survivors.
      */
     public Set<NodeId> survivors() {
         return members.values().stream()
@@ -136,7 +145,10 @@ public record ClusterState(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** An election may need what this node holds, or it is the holder itself. Nothing done to its server is without consequence. */
+    /**
+     * Returns true if the node is the lease holder, or if an election may need the node's WAL. Any change to such a
+     * node's server can affect the cluster.
+     */
     public boolean isReliedOn(NodeId node) {
         if (lease.filter(held -> held.holder().equals(node)).isPresent()) {
             return true;
@@ -152,13 +164,19 @@ public record ClusterState(
         return isRecorded || isLastHolder || (isRecordLost() && survivors().contains(node));
     }
 
-    /** An operator looks after the node's PostgreSQL: its agent does nothing with it but fence, and no election waits for it or chooses it. */
+    /**
+     * Returns true if the node is in maintenance mode, in which an operator manages its PostgreSQL. The agent then only
+     * fences the server, and elections neither wait for the node nor choose it.
+     */
     public boolean isInMaintenance(NodeId node) {
         Member member = members.get(node);
         return member != null && member.isMaintenanceAsked() && !isReliedOn(node);
     }
 
-    /** The last promotion, if it belongs to the live lease's epoch: then the holder is primary. */
+    /**
+     * Returns the last promotion if it belongs to the epoch of the current lease, which means that the lease holder is
+     * primary.
+     */
     public Optional<Promotion> primary() {
         if (lease.isEmpty() || history.isEmpty()) {
             return Optional.empty();
@@ -167,43 +185,53 @@ public record ClusterState(
         return last.epoch().equals(lease.get().epoch()) ? Optional.of(last) : Optional.empty();
     }
 
-    /** What is recorded for the live lease's epoch, if that is established: then its holder may admit clients. */
+    /**
+     * Returns the synchronous replication record of the current lease if its epoch is established. Only then may the
+     * lease holder accept client connections.
+     */
     public Optional<SyncReplication> established() {
         return sync.filter(recorded -> lease.filter(held -> held.isHeldBy(recorded.holder(), recorded.epoch()))
                 .isPresent());
     }
 
-    /** How often the lease has been renewed, while it is doubted: what a promise has to name to count now. */
+    /**
+     * Returns the renewal count of the lease while its holder is suspected of having failed, and empty otherwise. A
+     * promise counts only if it carries this number.
+     */
     public Optional<Long> doubtedAt() {
         return lease.filter(Lease::isDoubted).map(Lease::renewals);
     }
 
     /**
-     * Why the lease could not be doubted even with eager failover; empty when it could. A long one is that of an agent that is restarted: nobody
-     * would be there to end a false alarm, and its server would go on for that long.
+     * Returns the reason why the lease holder cannot be suspected even with eager failover enabled, or empty if it can
+     * be. A lease that is longer than usual belongs to an agent that is restarting: that agent could not clear a false
+     * suspicion, and its server would keep running for the whole lease.
      */
     public Optional<String> obstacleToDoubt() {
         if (pause.kind() != PauseState.Kind.RUNNING || release.isPresent()) {
-            return Optional.of("automatic actions are off");
+            return Optional.of("automatic actions are disabled");
         }
         if (established().filter(record -> !record.isAlone()).isEmpty()) {
-            return Optional.of("no primary is established whose commits wait for standbys");
+            return Optional.of("there is no established primary with synchronous standbys");
         }
         return lease.filter(held -> held.duration().compareTo(settings.leaseDuration()) > 0)
-                .map(held -> "the lease lasts longer than usual");
+                .map(held -> "the lease has been extended beyond its normal duration");
     }
 
-    /** PostgreSQL's configuration that holds now. */
+    /** Returns the current version of the cluster-wide PostgreSQL configuration. */
     public SettingsVersion postgresSettings() {
         return settingsVersions.isEmpty() ? SettingsVersion.NONE : settingsVersions.get(settingsVersions.size() - 1);
     }
 
-    /** Empty while the cluster has the database system that it began with. */
+    /** Returns the latest database replacement, or empty if the cluster still has its original system identifier. */
     public Optional<DatabaseReplacement> lastReplacement() {
         return replacements.isEmpty() ? Optional.empty() : Optional.of(replacements.get(replacements.size() - 1));
     }
 
-    /** Identifiers of the database systems that the cluster had before its present one: data of these are its own, and of no more use. */
+    /**
+     * Returns the system identifiers that the cluster had before its current one. A data directory with one of these
+     * identifiers belongs to this cluster but is obsolete.
+     */
     public Set<Long> formerSystems() {
         Set<Long> former = new TreeSet<>();
         for (DatabaseReplacement replacement : replacements) {
@@ -214,12 +242,14 @@ public record ClusterState(
         return former;
     }
 
-    /** The cluster has ended, and its data may be writable outside of it. */
+    /**
+     * Returns true if the cluster has been detached from Quorate, so that its data may be writable outside the cluster.
+     */
     public boolean isReleased() {
         return release.filter(ClusterRelease::isFinished).isPresent();
     }
 
-    /** A builder that starts with this state's values. */
+    /** Returns a builder that is initialized with this state's values. */
     public StateBuilder change() {
         return new StateBuilder(this);
     }
@@ -228,7 +258,10 @@ public record ClusterState(
         return new WalHistory(history, lastTimeline, unreported, isRecordLost());
     }
 
-    /** {@link WalHistory#relationTo}, for every turn of an agent: the history, which may be long, is read only where it has a say. */
+    /**
+     * Returns the same result as {@link WalHistory#relationTo}, but reads the possibly long history only if the
+     * timelines differ. The agent calls this method in every iteration of its control loop.
+     */
     public WalHistory.Relation relationTo(Timeline tip, WalPosition position) {
         return position.timeline().equals(tip)
                 ? WalHistory.Relation.IN_LINE

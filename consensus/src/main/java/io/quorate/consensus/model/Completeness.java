@@ -1,10 +1,10 @@
 package io.quorate.consensus.model;
 
 /**
- * Of a holder that had every acknowledged write when it was chosen, by the promises that it was chosen on; not of one that an operator
- * has chosen.
+ * Records that a lease holder had every acknowledged write when it was elected, as shown by the promises of that
+ * election. It is absent for a holder that an operator chose.
  *
- * @param incarnation the life of its data directory then
- * @param position where its WAL ended then
+ * @param incarnation the incarnation of the holder's data directory at the election
+ * @param position the end of the holder's WAL at the election
  */
 public record Completeness(Incarnation incarnation, WalPosition position) {}

@@ -1,23 +1,22 @@
 package io.quorate.consensus.model;
 
 /**
- * The cluster's data went on in another database system, as a major upgrade of PostgreSQL makes one, or its way back. No standby can follow
- * there: each is cloned anew.
+ * Records that the cluster's data moved to a database with a different system identifier, as happens in a major upgrade
+ * of PostgreSQL or its rollback. Standbys cannot replicate across this change, so each of them is cloned again.
  *
- * @param holder of the lease, who alone had the new system then
- * @param before the system identifier that the cluster had, unsigned
- * @param after the one that it has since, unsigned
- * @param release major release of PostgreSQL since then, such as 18
+ * @param holder the lease holder, which was the only node with the new database at that time
+ * @param before the previous system identifier, unsigned
+ * @param after the new system identifier, unsigned
+ * @param release the PostgreSQL major version of the new database, such as 18
  */
 public record DatabaseReplacement(
         NodeId holder, Epoch epoch, long before, long after, int release, String requestedBy) {
     public DatabaseReplacement {
         if (before == 0 || after == 0 || before == after) {
-            throw new IllegalArgumentException("the database system " + Long.toUnsignedString(before)
-                    + " cannot be replaced by " + Long.toUnsignedString(after));
+            throw new IllegalArgumentException("cannot replace system identifier " + Long.toUnsignedString(before) + " with " + Long.toUnsignedString(after));
         }
         if (release < 1) {
-            throw new IllegalArgumentException("there is no major release " + release + " of PostgreSQL");
+            throw new IllegalArgumentException("invalid value \"" + release + "\" for the PostgreSQL major version: expected a positive integer");
         }
     }
 }

@@ -4,27 +4,35 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The last decisions, oldest first, and how many there have been. Bounded: the oldest ones give way.
+ * The cluster's event log: the latest decisions, oldest first, and the total number of decisions. When the log is full,
+ * the oldest decisions are dropped.
  *
- * @param count number of the last decision; they are numbered from 1
- * @param latest at most {@link #CAPACITY}
+ * @param count the number of the last decision; decisions are numbered from 1
+ * @param latest the retained decisions, at most {@link #CAPACITY}
  */
 public record DecisionLog(long count, List<LoggedDecision> latest) {
-    /** A busy night; with texts of the usual length some 100 kB in each snapshot. */
+    /**
+     * Enough for a night with many events. With texts of typical length, a full event log adds about 100 kB to each
+     * snapshot.
+     */
     public static final int CAPACITY = 500;
 
     public static final DecisionLog EMPTY = new DecisionLog(0, List.of());
 
-    /** @throws IllegalArgumentException if there are more decisions than were counted, or than fit */
+    /**
+     * Validates the size of the event log.
+     *
+     * @throws IllegalArgumentException if there are more decisions than {@code count}, or than the capacity
+     */
     public DecisionLog {
         latest = List.copyOf(latest);
         if (latest.size() > count || latest.size() > CAPACITY) {
             throw new IllegalArgumentException(
-                    latest.size() + " decisions of " + count + ": allowed are up to " + CAPACITY);
+                    "invalid event log with " + latest.size() + " retained events out of " + count + ": expected no more than the total, and at most " + CAPACITY);
         }
     }
 
-    /** Number of the oldest one that is kept; {@code count + 1} when none is. */
+    /** Returns the number of the oldest retained decision, or {@code count + 1} if none is retained. */
     public long firstNumber() {
         return count - latest.size() + 1;
     }

@@ -1,11 +1,14 @@
 package io.quorate.consensus.model;
 
-/** What an acknowledged write has reached. */
+/** The durability mode, which defines where a write is stored before it is acknowledged to the client. */
 public enum Durability {
-    /** The primary's disk only: a failover may lose what no standby had received. */
+    /** A write is stored only on the primary's disk. A failover may lose writes that no standby had received. */
     ASYNC,
-    /** Enough standbys that no automatic action loses it; a primary that is recorded to be alone goes on without. */
+    /**
+     * A write is stored on enough standbys that no automatic action can lose it. If the Raft log records that the
+     * primary has no synchronous standbys, the primary continues without them.
+     */
     QUORUM,
-    /** As QUORUM, and without enough standbys nothing is acknowledged. */
+    /** Like {@link #QUORUM}, except that no write is acknowledged while there are too few synchronous standbys. */
     STRICT
 }

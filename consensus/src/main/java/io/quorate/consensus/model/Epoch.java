@@ -1,10 +1,12 @@
 package io.quorate.consensus.model;
 
 /**
- * Number of one primacy, one higher with every grant: the fencing token. 0 stands before the first grant.
+ * The number of one lease grant, which serves as the fencing token. It increases by one with every grant, and is 0
+ * before the first grant.
  *
- * <p>The digits from the tenth on count how often the cluster's quorum was lost and recovered. So whatever a lost majority may have
- * granted is older than the first grant after the recovery, and stays so: a billion grants, one in each lease, take 190 years.
+ * <p>The number divided by one billion is the count of quorum recoveries. Any epoch that a lost majority may have
+ * granted is therefore older than the first grant after the recovery, and remains so: a billion grants, at one per
+ * lease duration, take 190 years.
  */
 public record Epoch(long number) implements Comparable<Epoch> {
     public static final Epoch NONE = new Epoch(0);
@@ -13,7 +15,7 @@ public record Epoch(long number) implements Comparable<Epoch> {
 
     public Epoch {
         if (number < 0) {
-            throw new IllegalArgumentException("epoch " + number + ": must not be negative");
+            throw new IllegalArgumentException("invalid value \"" + number + "\" for epoch: expected 0 or more");
         }
     }
 
@@ -21,12 +23,12 @@ public record Epoch(long number) implements Comparable<Epoch> {
         return new Epoch(Math.addExact(number, 1));
     }
 
-    /** How many recoveries of the quorum came before it; no more than an int holds. */
+    /** Returns the number of quorum recoveries before this epoch, capped at the maximum value of an int. */
     public int recovery() {
         return (int) Math.min(Integer.MAX_VALUE, number / PER_RECOVERY);
     }
 
-    /** The same number within the next recovery. */
+    /** Returns this epoch with its count of quorum recoveries increased by one. */
     public Epoch afterRecovery() {
         return new Epoch(Math.addExact(number, PER_RECOVERY));
     }

@@ -1,4 +1,4 @@
 package io.quorate.consensus.model;
 
-/** The last switchover that ended, for those who wait for it. */
+/** The result of the most recent switchover, kept for clients that are waiting for it. */
 public record FinishedSwitchover(Switchover switchover, boolean succeeded, String detail) {}

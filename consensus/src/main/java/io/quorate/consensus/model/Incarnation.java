@@ -3,15 +3,16 @@ package io.quorate.consensus.model;
 import java.util.regex.Pattern;
 
 /**
- * One life of a data directory: a random word that changes whenever its content is replaced (made, cloned, rewound, restored). A
- * promise or an acknowledgement of another life says nothing about this one.
+ * Identifies the content of a data directory. An incarnation is a random ID that changes whenever the content is
+ * replaced (initialized, cloned, rewound or restored). A promise or an acknowledgement is valid only for the
+ * incarnation that gave it.
  */
 public record Incarnation(String word) implements Comparable<Incarnation> {
     private static final Pattern ALLOWED = Pattern.compile("[0-9a-f]{16}");
 
     public Incarnation {
         if (!isValid(word)) {
-            throw new IllegalArgumentException("incarnation '" + word + "': allowed are 16 hexadecimal digits");
+            throw new IllegalArgumentException("invalid value \"" + word + "\" for incarnation: expected 16 hexadecimal digits");
         }
     }
 

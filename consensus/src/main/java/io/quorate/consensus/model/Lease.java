@@ -4,18 +4,20 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The right to be primary. Holds durations and counters, never an instant: whether it is still safe only its holder's own clock
- * can tell.
+ * The right to be primary. A lease contains durations and counters but no timestamps, because only the holder's own
+ * clock can determine whether the lease is still valid.
  *
- * @param renewals how many renewals have been applied; 0: granted, and worth nothing yet
- * @param reason rule or person that the grant came from
- * @param position end of the holder's WAL when it sent its last applied renewal; empty before its first promotion
- * @param possibleLossBytes WAL that the previous holder is known to have written and this one does not hold
- * @param predecessor how the lease before this one ended; if this one ends before its holder's first promotion, a successor is
- *     still measured by what the predecessor wrote
- * @param incarnation the life of its data directory that the holder was chosen for; empty for the first primary
- * @param completeness empty where the grant does not show that the holder has every acknowledged write
- * @param isDoubted an election is open although it is held; until the next renewal
+ * @param renewals the number of applied renewals; a lease with 0 renewals has been granted but cannot be used yet
+ * @param reason the rule or operator that caused the grant
+ * @param position the end of the holder's WAL when it sent its last applied renewal; empty before its first promotion
+ * @param possibleLossBytes the amount of WAL that the previous holder is known to have written and that this holder
+ *     lacks
+ * @param predecessor how the previous lease ended. If this lease ends before its holder is promoted, a successor is
+ *     still compared with the WAL that the previous holder wrote.
+ * @param incarnation the incarnation of the holder's data directory when it was elected; empty for the first primary
+ * @param completeness empty if the grant does not prove that the holder has every acknowledged write
+ * @param isDoubted true if the holder is suspected of having failed and an election is in progress; the next renewal
+ *     clears this flag
  */
 public record Lease(
         NodeId holder,
@@ -30,7 +32,7 @@ public record Lease(
         Optional<Completeness> completeness,
         boolean isDoubted) {
 
-    /** A lease without a predecessor. */
+    /** Creates a lease without a predecessor. */
     public Lease(
             NodeId holder,
             Epoch epoch,
@@ -91,7 +93,10 @@ public record Lease(
                 true);
     }
 
-    /** The same lease of data that have begun another WAL: no position in the old one says anything of them. */
+    /**
+     * Returns a copy of this lease without WAL positions. This is used when the data starts a new WAL history, in which
+     * the old positions are meaningless.
+     */
     public Lease withoutPositions() {
         return new Lease(
                 holder,
@@ -107,7 +112,7 @@ public record Lease(
                 isDoubted);
     }
 
-    /** The same lease with a position, if it had none. */
+    /** Returns a copy of this lease with the given WAL position, unless the lease already has a position. */
     public Lease withFirstPosition(WalPosition first) {
         Optional<WalPosition> at = position.or(() -> Optional.of(first));
         return new Lease(

@@ -3,18 +3,22 @@ package io.quorate.consensus.model;
 import java.time.Duration;
 
 /**
- * The inequalities that make a lease safe and workable. The holder writes until {@code sentAt + duration - margin} on its own
- * clock; a coordinator expires the lease {@code duration} after it saw the last renewal on its own. The margin must pay for two
- * clocks whose rates differ, and for the time that the guard needs to end PostgreSQL.
+ * Checks the inequalities that make the lease timing safe and practical. The holder accepts writes until
+ * {@code sentAt + duration - margin} on its own clock. The coordinator expires the lease {@code duration} after it saw
+ * the last renewal, on the coordinator's clock. The margin must cover the drift between the two clocks and the time
+ * that the guard needs to kill PostgreSQL.
  */
 public final class LeaseArithmetic {
-    /** Clocks of two machines are taken to run apart by at most one part in a thousand. */
+    /** The clock rates of two machines are assumed to differ by at most one part in a thousand. */
     public static final double DRIFT_BOUND = 0.001;
 
-    /** What a guard may need to end PostgreSQL; a node that measures more counts with that. */
+    /**
+     * The time that the guard is assumed to need to kill PostgreSQL. A node that measures a longer time uses the
+     * measured value.
+     */
     public static final Duration GUARD_STOP_TIME = Duration.ofMillis(500);
 
-    /** A Raft election takes about 1.5 s, up to this. */
+    /** The assumed upper bound for a Raft election, which typically takes about 1.5 s. */
     public static final Duration LONGEST_ELECTION = Duration.ofSeconds(3);
 
     private static final int RENEWALS_PER_LEASE = 3;
@@ -22,42 +26,48 @@ public final class LeaseArithmetic {
 
     private LeaseArithmetic() {}
 
-    /** The least margin that is safe for a duration. */
+    /** Returns the smallest safe margin for the given lease duration. */
     public static Duration leastMargin(Duration duration) {
         return leastMargin(duration, GUARD_STOP_TIME);
     }
 
-    /** The least margin that is safe for a duration on a node whose guard needs this long to end PostgreSQL. */
+    /**
+     * Returns the smallest safe margin for the given lease duration on a node whose guard needs {@code guardStopTime}
+     * to kill PostgreSQL.
+     */
     public static Duration leastMargin(Duration duration, Duration guardStopTime) {
         return guardStopTime.plusNanos((long) Math.ceil(2 * DRIFT_BOUND * duration.toNanos()));
     }
 
-    /** The least duration that is workable: after a missed renewal an election and a renewal still fit. */
+    /**
+     * Returns the shortest practical lease duration. After a missed renewal, there must still be time for a Raft
+     * election and another renewal.
+     */
     public static Duration leastDuration(Duration margin, Duration renewalInterval) {
         Duration forElection = margin.plus(LONGEST_ELECTION).plus(renewalInterval);
         Duration forRenewals = margin.plusNanos(RENEWALS_PER_LEASE * renewalInterval.toNanos());
         return forElection.compareTo(forRenewals) > 0 ? forElection : forRenewals;
     }
 
-    /** @throws IllegalArgumentException naming the setting, its value and what is allowed */
+    /**
+     * Validates the lease timing.
+     *
+     * @throws IllegalArgumentException with a message that names the setting, its value and the expected range
+     */
     public static void check(Duration duration, Duration margin, Duration renewalInterval) {
         if (renewalInterval.compareTo(Duration.ofMillis(100)) < 0) {
             throw new IllegalArgumentException(
-                    "renewal_interval is " + text(renewalInterval) + ": allowed is 100 ms or more");
+                    "invalid value \"" + text(renewalInterval) + "\" for renewal_interval: expected at least 100 ms");
         }
         if (duration.compareTo(LONGEST_LEASE) > 0) {
-            throw new IllegalArgumentException("lease is " + text(duration) + ": allowed is 1 h or less");
+            throw new IllegalArgumentException("invalid value \"" + text(duration) + "\" for lease: expected at most 1 h");
         }
         if (margin.compareTo(leastMargin(duration)) < 0) {
             throw new IllegalArgumentException(
-                    "lease_margin is " + text(margin) + ": a lease of " + text(duration) + " needs at least "
-                            + text(leastMargin(duration)) + " (drift of two clocks, and the guard's stop time)");
+                    "invalid value \"" + text(margin) + "\" for lease_margin: expected at least " + text(leastMargin(duration)) + " for a lease of " + text(duration) + " (to cover clock drift and the time that the guard needs to kill PostgreSQL)");
         }
         if (duration.compareTo(leastDuration(margin, renewalInterval)) < 0) {
-            throw new IllegalArgumentException("lease is " + text(duration) + ": with lease_margin " + text(margin)
-                    + " and renewal_interval " + text(renewalInterval) + " it needs at least "
-                    + text(leastDuration(margin, renewalInterval))
-                    + " (a Raft election must fit in after a missed renewal)");
+            throw new IllegalArgumentException("invalid value \"" + text(duration) + "\" for lease: expected at least " + text(leastDuration(margin, renewalInterval)) + " with lease_margin " + text(margin) + " and renewal_interval " + text(renewalInterval) + " (to leave time for a Raft election after a missed renewal)");
         }
     }
 

@@ -3,29 +3,35 @@ package io.quorate.consensus.model;
 import java.util.List;
 
 /**
- * Something that was decided, kept for people: no rule, guard or invariant reads it.
+ * An entry of the cluster's event log. It is only informational: no rule, precondition or invariant reads it.
  *
- * @param node who decided
- * @param epoch the last one that had been granted
- * @param rule of the rule books; empty for what a person or another part of the agent decided
- * @param what one sentence, of 1 to {@link #LONGEST_TEXT} characters
- * @param facts what it rested on: at most {@link #MOST_FACTS}, each as long as {@code what} at most
- * @param requestedBy empty where nobody asked for it
- * @param toldAtMs that node's wall clock, in milliseconds since 1970; nothing is ever compared with it
+ * @param node the node that made the decision
+ * @param epoch the last epoch that had been granted at that time
+ * @param rule the ID of the rule in the rule tables; empty if an operator or another part of the agent made the
+ *     decision
+ * @param what one sentence of 1 to {@link #LONGEST_TEXT} characters
+ * @param facts the facts that the decision was based on: at most {@link #MOST_FACTS}, each with the same length limit
+ *     as {@code what}
+ * @param requestedBy the operator who requested the action; empty if it was automatic
+ * @param toldAtMs the wall clock time of the deciding node, in milliseconds since 1970; never used in comparisons
  */
 public record LoggedDecision(
         NodeId node, Epoch epoch, String rule, String what, List<String> facts, String requestedBy, long toldAtMs) {
     public static final int LONGEST_TEXT = 500;
     public static final int MOST_FACTS = 12;
 
-    /** @throws IllegalArgumentException if a text is too long or missing, or there are too many facts */
+    /**
+     * Validates the texts of the event.
+     *
+     * @throws IllegalArgumentException if a text is too long or missing, or there are too many facts
+     */
     public LoggedDecision {
         facts = List.copyOf(facts);
         if (what.isEmpty()) {
-            throw new IllegalArgumentException("what was decided is missing");
+            throw new IllegalArgumentException("the event description is missing");
         }
         if (facts.size() > MOST_FACTS) {
-            throw new IllegalArgumentException(facts.size() + " facts: allowed are up to " + MOST_FACTS);
+            throw new IllegalArgumentException("the event has " + facts.size() + " facts: expected at most " + MOST_FACTS);
         }
         requireShort(rule);
         requireShort(what);
@@ -33,7 +39,7 @@ public record LoggedDecision(
         facts.forEach(LoggedDecision::requireShort);
     }
 
-    /** Characters of all its texts together. */
+    /** Returns the total number of characters in all texts of this event. */
     public int length() {
         return rule.length()
                 + what.length()
@@ -44,7 +50,7 @@ public record LoggedDecision(
     private static void requireShort(String text) {
         if (text.length() > LONGEST_TEXT) {
             throw new IllegalArgumentException(
-                    "a text of " + text.length() + " characters: allowed are up to " + LONGEST_TEXT);
+                    "an event text has " + text.length() + " characters: expected at most " + LONGEST_TEXT);
         }
     }
 }

@@ -4,17 +4,24 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A byte position in the WAL: an unsigned 64-bit number, written as PostgreSQL does ({@code 16/B374D848}). */
+/**
+ * A log sequence number, which is a byte position in the WAL. It is an unsigned 64-bit number, formatted as in
+ * PostgreSQL ({@code 16/B374D848}).
+ */
 public record Lsn(long value) implements Comparable<Lsn> {
     private static final Pattern TEXT = Pattern.compile("([0-9A-Fa-f]{1,8})/([0-9A-Fa-f]{1,8})");
     private static final int HALF = 32;
     private static final long LOW = 0xFFFF_FFFFL;
 
-    /** @throws IllegalArgumentException if the text is not two hexadecimal halves with a slash between */
+    /**
+     * Parses an LSN in PostgreSQL's text format.
+     *
+     * @throws IllegalArgumentException if the text is not two hexadecimal numbers separated by a slash
+     */
     public static Lsn parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("LSN '" + text + "': expected the form 16/B374D848");
+            throw new IllegalArgumentException("invalid value \"" + text + "\" for LSN: expected the form 16/B374D848");
         }
         return new Lsn(Long.parseLong(matcher.group(1), 16) << HALF | Long.parseLong(matcher.group(2), 16));
     }
@@ -23,7 +30,10 @@ public record Lsn(long value) implements Comparable<Lsn> {
         return compareTo(other) > 0;
     }
 
-    /** Bytes from the other position to this one; 0 when this one is not after it, at most {@link Long#MAX_VALUE}. */
+    /**
+     * Returns the number of bytes from {@code other} to this LSN, capped at {@link Long#MAX_VALUE}. Returns 0 if this
+     * LSN is not after {@code other}.
+     */
     public long bytesSince(Lsn other) {
         if (!isAfter(other)) {
             return 0;

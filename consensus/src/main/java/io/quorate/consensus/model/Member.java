@@ -7,12 +7,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A node of the recorded topology. Addresses are {@code host:port}; a witness has an empty PostgreSQL address.
+ * A cluster member as recorded in the Raft log. Addresses have the form {@code host:port}. The PostgreSQL address of a
+ * witness is empty.
  *
- * @param priority 0 to 100; among standbys that hold equally much, the higher is chosen; 0 is never chosen
- * @param raftIncarnation number of the node's Raft identity, from 1
- * @param mayAcknowledge commits may wait for its standby
- * @param isMaintenanceAsked an operator wants to look after its PostgreSQL; he does from when {@link ClusterState#isInMaintenance} says so
+ * @param priority 0 to 100. Among standbys with the same amount of WAL, the one with the highest priority is elected. A
+ *     member with priority 0 is never elected.
+ * @param raftIncarnation the number of the node's Raft identity, starting at 1
+ * @param mayAcknowledge true if the member may be a synchronous standby
+ * @param isMaintenanceAsked true if an operator has requested maintenance mode, which takes effect when
+ *     {@link ClusterState#isInMaintenance} returns true
  */
 public record Member(
         NodeId id,
@@ -30,13 +33,16 @@ public record Member(
     private static final Pattern ADDRESS = Pattern.compile("\\S+:([1-9][0-9]{0,4})");
     private static final int MAX_PORT = 65535;
 
-    /** The form {@code host:port}, which a Raft address must have: Ratis ends a server that is given another. */
+    /**
+     * Returns true if the text has the form {@code host:port}. A Raft address must have this form, because Ratis shuts
+     * down a server that is given any other.
+     */
     public static boolean isAddress(String text) {
         Matcher matcher = ADDRESS.matcher(text);
         return matcher.matches() && Integer.parseInt(matcher.group(1)) <= MAX_PORT;
     }
 
-    /** As a member begins: commits may wait for it, and its agent looks after it. */
+    /** Creates a member with the initial defaults: it may be a synchronous standby and is not in maintenance mode. */
     public Member(
             NodeId id,
             MemberKind kind,
@@ -48,11 +54,15 @@ public record Member(
         this(id, kind, raftAddress, apiAddress, postgresAddress, priority, raftIncarnation, true, false);
     }
 
-    /** @throws IllegalArgumentException if it is out of range */
+    /**
+     * Validates a member's priority.
+     *
+     * @throws IllegalArgumentException if the priority is out of range
+     */
     public static void requirePriority(NodeId node, int priority) {
         if (priority < 0 || priority > MAX_PRIORITY) {
             throw new IllegalArgumentException(
-                    "priority of " + node + " is " + priority + ": allowed is 0 to " + MAX_PRIORITY);
+                    "invalid value \"" + priority + "\" for the priority of " + node + ": expected an integer from 0 to " + MAX_PRIORITY);
         }
     }
 
@@ -60,11 +70,11 @@ public record Member(
         requirePriority(id, priority);
         if (raftIncarnation < FIRST_INCARNATION) {
             throw new IllegalArgumentException(
-                    "Raft incarnation of " + id + " is " + raftIncarnation + ": starts at 1");
+                    "invalid value \"" + raftIncarnation + "\" for the Raft incarnation of " + id + ": expected at least 1");
         }
     }
 
-    /** The same member with another Raft identity. */
+    /** Returns a copy of this member with a different Raft incarnation. */
     public Member withRaftIncarnation(int number) {
         return new Member(
                 id,
@@ -78,7 +88,7 @@ public record Member(
                 isMaintenanceAsked);
     }
 
-    /** A primary may have commits wait for it. */
+    /** Returns true if a primary may use this member as a synchronous standby. */
     public boolean isWaitedFor() {
         return isData() && mayAcknowledge && !isMaintenanceAsked;
     }
@@ -88,27 +98,31 @@ public record Member(
     }
 
     /**
-     * What an operator changes of a member. What is empty stays as it is.
+     * A change to a member that an operator requests. Empty fields leave the member's value unchanged.
      *
-     * @param priority 0 to 100
-     * @param mayAcknowledge whether commits may wait for its standby
-     * @param maintenance whether an operator looks after its PostgreSQL
+     * @param priority the new priority, 0 to 100
+     * @param mayAcknowledge whether the member may be a synchronous standby
+     * @param maintenance whether the member is to be in maintenance mode
      */
     public record Change(
             NodeId node, Optional<Integer> priority, Optional<Boolean> mayAcknowledge, Optional<Boolean> maintenance) {
-        /** All that there is to change, for who has named nothing of it. */
-        public static final String CHOICE = "a priority, whether writes may wait for it, or maintenance";
+        /** Lists the properties that can be changed, for the error message about an empty change. */
+        public static final String CHOICE = "the priority, the eligibility as a synchronous standby, or maintenance mode";
 
         public Change {
             priority.ifPresent(number -> requirePriority(node, number));
         }
 
-        /** Nothing yet; what follows says more. */
+        /** Returns an empty change for the node. Use the {@code with} methods to add to it. */
         public static Change of(NodeId node) {
             return new Change(node, Optional.empty(), Optional.empty(), Optional.empty());
         }
 
-        /** @throws IllegalArgumentException if it is out of range */
+        /**
+         * Returns a copy of this change that also sets the priority.
+         *
+         * @throws IllegalArgumentException if the priority is out of range
+         */
         public Change withPriority(int number) {
             return new Change(node, Optional.of(number), mayAcknowledge, maintenance);
         }
@@ -125,7 +139,7 @@ public record Member(
             return equals(of(node));
         }
 
-        /** The member as it is to be. */
+        /** Returns a copy of the member with this change applied. */
         public Member appliedTo(Member member) {
             return new Member(
                     member.id,
@@ -139,13 +153,13 @@ public record Member(
                     maintenance.orElse(member.isMaintenanceAsked));
         }
 
-        /** What an operator does with it, for people. */
+        /** Returns a description of the change for the event log. */
         public String words() {
             List<String> parts = new ArrayList<>();
             maintenance.ifPresent(asked ->
-                    parts.add(asked ? "takes " + node + " into maintenance" : "ends the maintenance of " + node));
-            priority.ifPresent(number -> parts.add("gives " + node + " priority " + number));
-            mayAcknowledge.ifPresent(may -> parts.add("lets " + (may ? "writes" : "no write") + " wait for " + node));
+                    parts.add(asked ? "put " + node + " into maintenance mode" : "took " + node + " out of maintenance mode"));
+            priority.ifPresent(number -> parts.add("set the priority of " + node + " to " + number));
+            mayAcknowledge.ifPresent(may -> parts.add("made " + node + (may ? " eligible" : " ineligible") + " as a synchronous standby"));
             return String.join(", ", parts);
         }
     }

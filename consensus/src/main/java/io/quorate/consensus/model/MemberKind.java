@@ -1,8 +1,8 @@
 package io.quorate.consensus.model;
 
-/** Whether a member runs a PostgreSQL. */
+/** Distinguishes members that run PostgreSQL from witnesses. */
 public enum MemberKind {
     DATA,
-    /** Votes and may coordinate, never holds a lease. */
+    /** A member without PostgreSQL. It votes in Raft and can be the coordinator, but never holds the lease. */
     WITNESS
 }

@@ -3,19 +3,20 @@ package io.quorate.consensus.model;
 import java.util.regex.Pattern;
 
 /**
- * Name of a node: a lower-case letter, then lower-case letters, digits or hyphens, at most 30 characters (PostgreSQL cuts an
- * application_name at 63 bytes and ignores case, and the name is part of one).
+ * The name of a node: a lower-case letter followed by lower-case letters, digits or hyphens, at most 30 characters in
+ * total. The name is used in {@code application_name}, which PostgreSQL truncates to 63 bytes and compares
+ * case-insensitively.
  */
 public record NodeId(String name) implements Comparable<NodeId> {
     private static final Pattern ALLOWED = Pattern.compile("[a-z][a-z0-9-]{0,29}");
 
-    /** What {@link #isValid} accepts, for messages to people. */
+    /** Describes the names that {@link #isValid} accepts, for use in error messages. */
     public static final String RULE =
-            "a lower-case letter, then lower-case letters, digits or hyphens, at most 30 in all";
+            "a lower-case letter followed by lower-case letters, digits or hyphens, at most 30 characters in total";
 
     public NodeId {
         if (!isValid(name)) {
-            throw new IllegalArgumentException("node name '" + name + "': allowed is " + RULE);
+            throw new IllegalArgumentException("invalid value \"" + name + "\" for node name: expected " + RULE);
         }
     }
 

@@ -1,21 +1,21 @@
 package io.quorate.consensus.model;
 
 /**
- * Whether automatic actions are on. While {@link Kind#PAUSED} nobody may expire or grant, so a holder need not renew. A resume
- * goes through {@link Kind#RESUMING} until the holder has renewed with the resume's number: only then is its guard known to be
- * armed again.
+ * Indicates whether automatic actions are enabled. While the cluster is {@link Kind#PAUSED}, the lease cannot be
+ * expired or granted, so the holder does not need to renew it. After a resume, the state is {@link Kind#RESUMING} until
+ * the holder renews the lease with the resume number, because only then is its guard known to be armed again.
  */
 public record PauseState(Kind kind, long resumeNumber, String requestedBy) {
     public static final PauseState NOT_PAUSED = new PauseState(Kind.RUNNING, 0, "");
 
-    /** The three states of a pause. */
+    /** Indicates whether the cluster is running, paused or resuming. */
     public enum Kind {
         RUNNING,
         PAUSED,
         RESUMING
     }
 
-    /** True while expiry and grants are refused. */
+    /** Returns true while the lease cannot be expired or granted. */
     public boolean holdsDecisions() {
         return kind != Kind.RUNNING;
     }

@@ -9,13 +9,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * PostgreSQL's configuration as far as it is the same on all nodes. What it means is PostgreSQL's business: only the form is checked
- * here.
+ * The cluster-wide PostgreSQL configuration. This class checks only the syntax; PostgreSQL checks the meaning.
  *
- * @param parameters by name in lower case, with their values as they would stand in postgresql.conf, without quotes
- * @param hbaLines lines of pg_hba.conf for clients, in their order
- * @param identLines lines of pg_ident.conf, in their order
- * @param slots each name once
+ * @param parameters the parameters by lower-case name, with their values as in postgresql.conf but without quotes
+ * @param hbaLines the pg_hba.conf rules for clients, in order
+ * @param identLines the lines of pg_ident.conf, in order
+ * @param slots the permanent replication slots, with unique names
  */
 public record PostgresSettings(
         SortedMap<String, String> parameters,
@@ -23,8 +22,9 @@ public record PostgresSettings(
         List<String> identLines,
         List<PermanentSlot> slots) {
     /**
-     * All names, values and lines together: a change has to fit into an entry of the log. As whatever is checked here, it decides whether
-     * an entry applies, so it never changes: nodes of different versions would come to different states.
+     * The maximum total length of all names, values and lines, so that a change fits into one Raft log entry. Like
+     * every check in this class, the limit decides whether an entry is applied. It must therefore never change, or
+     * nodes of different versions would reach different states.
      */
     public static final int MOST_CHARACTERS = 16_000;
 
@@ -33,7 +33,12 @@ public record PostgresSettings(
 
     public static final PostgresSettings NONE = new PostgresSettings(Map.of(), List.of(), List.of());
 
-    /** @throws IllegalArgumentException if a name is none, a text does not fit on one line, or all together is too long */
+    /**
+     * Validates the configuration.
+     *
+     * @throws IllegalArgumentException if a name is invalid, a text is not a single line, or the total length exceeds
+     *     the limit
+     */
     public PostgresSettings {
         parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
         hbaLines = List.copyOf(hbaLines);
@@ -41,16 +46,16 @@ public record PostgresSettings(
         slots = List.copyOf(slots);
         parameters.forEach((name, value) -> {
             if (!NAME.matcher(name).matches() || name.length() > LONGEST_NAME) {
-                throw new IllegalArgumentException("'" + name + "' is no parameter's name");
+                throw new IllegalArgumentException("invalid parameter name \"" + name + "\"");
             }
             requireOneLine("the value of " + name, value);
         });
-        requireLines("a line of pg_hba.conf", hbaLines);
-        requireLines("a line of pg_ident.conf", identLines);
+        requireLines("a pg_hba.conf rule", hbaLines);
+        requireLines("a pg_ident.conf line", identLines);
         if (slots.stream().map(PermanentSlot::name).distinct().count() < slots.size()) {
-            throw new IllegalArgumentException("a slot stands twice in the settings");
+            throw new IllegalArgumentException("a replication slot appears more than once in the settings");
         }
-        slots.forEach(slot -> requireOneLine("slot " + slot.name(), slot.database() + slot.plugin()));
+        slots.forEach(slot -> requireOneLine("replication slot " + slot.name(), slot.database() + slot.plugin()));
         List<String> slotTexts = slots.stream()
                 .map(slot -> slot.name() + slot.database() + slot.plugin())
                 .toList();
@@ -60,7 +65,7 @@ public record PostgresSettings(
                 .sum();
         if (characters > MOST_CHARACTERS) {
             throw new IllegalArgumentException(
-                    "the settings have " + characters + " characters: allowed are up to " + MOST_CHARACTERS);
+                    "the cluster-wide settings have " + characters + " characters: expected at most " + MOST_CHARACTERS);
         }
     }
 
@@ -72,7 +77,10 @@ public record PostgresSettings(
         return new PostgresSettings(parameters, hbaLines, identLines, others);
     }
 
-    /** Some slot decodes changes: every server has to write them so that they can be. */
+    /**
+     * Returns true if any permanent slot is logical. In that case every server must write WAL that supports logical
+     * decoding.
+     */
     public boolean hasLogicalSlots() {
         return slots.stream().anyMatch(PermanentSlot::isLogical);
     }
@@ -88,7 +96,7 @@ public record PostgresSettings(
 
     private static void requireOneLine(String what, String text) {
         if (text.chars().anyMatch(Character::isISOControl)) {
-            throw new IllegalArgumentException(what + " has a control character: allowed is one line of text");
+            throw new IllegalArgumentException(what + " contains a control character: expected a single line of text");
         }
     }
 }

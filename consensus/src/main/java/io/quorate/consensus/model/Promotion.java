@@ -1,12 +1,13 @@
 package io.quorate.consensus.model;
 
 /**
- * One promotion: an entry of the history.
+ * One entry of the cluster's promotion history.
  *
- * @param number number of the promotion within its epoch, from 1; more than one when the holder restarted in place
- * @param parentTimeline timeline that {@code timeline} forked off, at {@code forkLsn}
- * @param reason who or which rule
- * @param lostBytes WAL that the previous holder is known to have written and that was given up
+ * @param number the number of the promotion within its epoch, starting at 1; an epoch has several promotions if the
+ *     holder restarted PostgreSQL in place
+ * @param parentTimeline the timeline from which {@code timeline} branched off at {@code forkLsn}
+ * @param reason the operator or rule that caused the promotion
+ * @param lostBytes the amount of WAL that the previous holder is known to have written and that was lost
  */
 public record Promotion(
         Epoch epoch,

@@ -1,4 +1,4 @@
 package io.quorate.consensus.model;
 
-/** The highest timeline number that was ever reserved, and the epoch that it was reserved in. */
+/** A timeline number that was reserved for a promotion, and the epoch in which it was reserved. */
 public record ReservedTimeline(Epoch epoch, Timeline timeline) {}

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The next state: starts with the values of one, and takes what differs. For one thread, for one {@link #build}. */
+/**
+ * Builds a modified copy of a {@link ClusterState}. A builder is not thread-safe and is meant for a single call of
+ * {@link #build}.
+ */
 public final class StateBuilder {
     private int formatVersion;
     private String cluster;
@@ -148,7 +151,10 @@ public final class StateBuilder {
         return this;
     }
 
-    /** Of one name only the last is kept, and of all the last some. */
+    /**
+     * Sets the removed members. Only the latest entry for each name is kept, and only the latest
+     * {@link ClusterState#MAX_DEPARTED} entries in total.
+     */
     public StateBuilder departed(List<Member> all) {
         Map<NodeId, Member> last = new LinkedHashMap<>();
         for (Member member : all) {
@@ -160,7 +166,7 @@ public final class StateBuilder {
         return this;
     }
 
-    /** Of all the last ones are kept. */
+    /** Sets the settings versions. Only the latest {@link ClusterState#MAX_SETTINGS_VERSIONS} versions are kept. */
     public StateBuilder settingsVersions(List<SettingsVersion> all) {
         this.settingsVersions = all.subList(Math.max(0, all.size() - ClusterState.MAX_SETTINGS_VERSIONS), all.size());
         return this;

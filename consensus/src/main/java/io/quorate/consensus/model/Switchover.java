@@ -3,13 +3,13 @@ package io.quorate.consensus.model;
 import java.util.Optional;
 
 /**
- * A change of the primary that an operator asked for and that is under way.
+ * A switchover or manual failover that an operator requested and that is in progress.
  *
- * @param id counts up from 1
- * @param from the holder that hands over; empty for a failover while nobody holds the lease
+ * @param id a sequence number, starting at 1
+ * @param from the lease holder that hands over; empty for a failover while no node holds the lease
  */
 public record Switchover(long id, Kind kind, Optional<NodeId> from, NodeId to, String requestedBy) {
-    /** With or without the consent of the old primary. */
+    /** Distinguishes a switchover, in which the old primary cooperates, from a failover, in which it does not. */
     public enum Kind {
         SWITCHOVER,
         FAILOVER

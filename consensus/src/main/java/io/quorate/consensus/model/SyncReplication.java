@@ -7,19 +7,22 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Whose promises make an election safe: what the holder of the last established epoch has recorded. Nothing is acknowledged in an
- * epoch that is not established, so until the next one is, this record speaks for every acknowledged write.
+ * Defines whose promises make an election safe, as recorded by the holder of the last established epoch. No write is
+ * acknowledged in an epoch that is not established, so this record covers every acknowledged write until the next epoch
+ * is established.
  *
- * <p>The law: with S and k what PostgreSQL waits for, V these members and q these promises, {@code k + q > |S union V|} at every
- * instant. Then any k that acknowledged and any q that promise share a node. (Quorum intersection; D. K. Gifford, "Weighted Voting
- * for Replicated Data", 1979.)
+ * <p>Suppose that PostgreSQL waits for k of the standbys S, and an election needs q promises from the members V. The
+ * invariant {@code k + q > |S union V|} holds at all times, so any k standbys that acknowledged a write and any q
+ * standbys that promise have a node in common. (Quorum intersection; D. K. Gifford, "Weighted Voting for Replicated
+ * Data", 1979.)
  *
  * @param epoch the last established epoch
- * @param holder its holder, whose own promise is always enough: it has written every acknowledged commit
- * @param incarnation of the holder's data directory
- * @param members V, with the incarnations that were meant; empty when the holder is alone
- * @param promises q, how many of the members have to promise; 0 when there are none
- * @param revision grows with every change within the epoch, from 1: a change that comes late does not fit any more
+ * @param holder the lease holder of that epoch. Its promise alone is always sufficient, because it wrote every
+ *     acknowledged commit.
+ * @param incarnation the incarnation of the holder's data directory
+ * @param members the members (V) with their expected incarnations; empty if the holder has no synchronous standbys
+ * @param promises the number of members that must promise (q); 0 if there are no members
+ * @param revision starts at 1 and increases with every change within the epoch, so that a delayed change is rejected
  */
 public record SyncReplication(
         Epoch epoch,
@@ -34,14 +37,17 @@ public record SyncReplication(
         members = Collections.unmodifiableMap(new TreeMap<>(members));
         boolean fits = members.isEmpty() ? promises == 0 : promises >= 1 && promises <= members.size();
         if (!fits) {
-            throw new IllegalArgumentException(promises + " promises of " + members.keySet() + " are no quorum");
+            throw new IllegalArgumentException("invalid election quorum: " + promises + " promises from the members " + members.keySet());
         }
         if (members.containsKey(holder)) {
-            throw new IllegalArgumentException("the holder " + holder + " is no member of its own standbys");
+            throw new IllegalArgumentException("the lease holder " + holder + " cannot be one of its own synchronous standbys");
         }
     }
 
-    /** What an established epoch begins with: V = S, and as many promises as meet any k of them. */
+    /**
+     * Returns the initial record of a newly established epoch. The members are the synchronous standbys (V = S), and
+     * the required number of promises is the smallest that overlaps with any k acknowledgements.
+     */
     public static SyncReplication established(
             Epoch epoch,
             NodeId holder,
@@ -52,27 +58,35 @@ public record SyncReplication(
                 epoch, holder, incarnation, standbys, promisesFor(standbys.size(), acknowledgements), FIRST_REVISION);
     }
 
-    /** The next revision, with other members. */
+    /** Returns the next revision of this record, with the given members and number of promises. */
     public SyncReplication changed(Map<NodeId, Incarnation> nextMembers, int nextPromises) {
         return new SyncReplication(epoch, holder, incarnation, nextMembers, nextPromises, revision + 1);
     }
 
-    /** How many of so many members meet any {@code acknowledgements} of them. */
+    /**
+     * Returns how many of the members must promise so that at least one of them is among any {@code acknowledgements}
+     * members that acknowledged a write.
+     */
     public static int promisesFor(int members, int acknowledgements) {
         return members == 0 ? 0 : members - acknowledgements + 1;
     }
 
-    /** Only the holder has every acknowledged write. */
+    /**
+     * Returns true if no standbys are recorded, so that only the holder is guaranteed to have every acknowledged write.
+     */
     public boolean isAlone() {
         return members.isEmpty();
     }
 
-    /** These promises, each with the incarnation that it was given in, hold every acknowledged write between them. */
+    /**
+     * Returns true if the promising nodes together have every acknowledged write. The map gives the incarnation with
+     * which each node promised.
+     */
     public boolean isSatisfiedBy(Map<NodeId, Incarnation> promised) {
         return incarnation.equals(promised.get(holder)) || (!isAlone() && countOf(promised) >= promises);
     }
 
-    /** How many of these promises count. */
+    /** Returns the number of promises that come from a recorded member with the recorded incarnation. */
     public int countOf(Map<NodeId, Incarnation> promised) {
         int count = 0;
         for (Map.Entry<NodeId, Incarnation> member : members.entrySet()) {
@@ -84,8 +98,9 @@ public record SyncReplication(
     }
 
     /**
-     * The law holds between what PostgreSQL waits for and this record. A record without members asks for the holder itself; a server
-     * that acknowledges nothing breaks no promise.
+     * Returns true if the quorum intersection invariant holds between this record and the standbys that PostgreSQL
+     * waits for. It always holds for a record without members, which requires the holder's own promise, and for a
+     * server that acknowledges no writes.
      */
     public boolean isSafeWith(SyncSet inForce) {
         if (isAlone() || !inForce.canAcknowledge()) {

@@ -5,22 +5,24 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a primary's PostgreSQL waits for before it acknowledges a write: any {@code acknowledgements} of these standbys.
+ * The synchronous replication setting of a primary: PostgreSQL acknowledges a write once any {@code acknowledgements}
+ * of these standbys have confirmed it.
  *
- * @param acknowledgements more than there are standbys: nothing is acknowledged; 0: nobody is waited for
+ * @param acknowledgements the number of standbys to wait for. With 0, commits do not wait. With more than there are
+ *     standbys, no write is acknowledged.
  */
 public record SyncSet(Set<NodeId> standbys, int acknowledgements) {
-    /** The primary waits for nobody. */
+    /** Commits do not wait for any standby. */
     public static final SyncSet NOBODY = new SyncSet(Set.of(), 0);
 
-    /** Nothing is acknowledged: what every server has that is not an established primary. */
+    /** No write is acknowledged. Every server other than an established primary has this setting. */
     public static final SyncSet BLOCKED = new SyncSet(Set.of(), 1);
 
     public SyncSet {
         standbys = Collections.unmodifiableSet(new TreeSet<>(standbys));
         if (acknowledgements < 0 || (acknowledgements == 0 && !standbys.isEmpty())) {
             throw new IllegalArgumentException(
-                    acknowledgements + " acknowledgements of " + standbys + ": at least one is waited for");
+                    "invalid value \"" + acknowledgements + "\" for the acknowledgements from " + standbys + ": expected at least 1");
         }
     }
 
@@ -28,13 +30,15 @@ public record SyncSet(Set<NodeId> standbys, int acknowledgements) {
         return acknowledgements == 0;
     }
 
-    /** A write can be acknowledged, by nobody's leave or by enough of those who are listed. */
+    /**
+     * Returns true if a write can be acknowledged, because commits either do not wait or enough standbys are listed.
+     */
     public boolean canAcknowledge() {
         return acknowledgements <= standbys.size();
     }
 
     @Override
     public String toString() {
-        return waitsForNobody() ? "nobody" : acknowledgements + " of " + standbys;
+        return waitsForNobody() ? "no standby" : acknowledgements + " of " + standbys;
     }
 }

@@ -1,12 +1,15 @@
 package io.quorate.consensus.model;
 
-/** PostgreSQL's timeline number, from 1. Numbers are reserved through the log, so one number names one promotion. */
+/**
+ * A PostgreSQL timeline ID, starting at 1. Timeline IDs are reserved through the Raft log, so each ID identifies one
+ * promotion.
+ */
 public record Timeline(long number) implements Comparable<Timeline> {
     private static final long MAX = 0xFFFF_FFFFL;
 
     public Timeline {
         if (number < 1 || number > MAX) {
-            throw new IllegalArgumentException("timeline " + number + ": allowed is 1 to " + MAX);
+            throw new IllegalArgumentException("invalid value \"" + number + "\" for timeline: expected an integer from 1 to " + MAX);
         }
     }
 

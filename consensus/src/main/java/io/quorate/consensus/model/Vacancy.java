@@ -3,14 +3,16 @@ package io.quorate.consensus.model;
 import java.util.Optional;
 
 /**
- * How the last lease ended; kept until the next grant.
+ * Describes how the last lease ended. It is kept while no node holds the lease, until the next grant.
  *
- * @param epoch epoch of the lease that ended
- * @param released by its holder, who was sure that no write is possible any more; otherwise it expired
- * @param position the last primary's WAL: its end when {@code positionIsFinal}, else where its last applied renewal saw it. A
- *     holder that was never promoted leaves what it had found.
+ * @param epoch the epoch of the lease that ended
+ * @param released true if the holder released the lease after making sure that no more writes were possible; otherwise
+ *     the lease expired
+ * @param position the WAL position of the last primary: the end of its WAL if {@code positionIsFinal}, otherwise the
+ *     position in its last applied renewal. If the holder was never promoted, this is the position that it inherited
+ *     from the previous lease.
  * @param successor the node that the holder handed over to
- * @param completeness of the last holder ({@link Lease#completeness})
+ * @param completeness the {@link Lease#completeness} of the last holder
  */
 public record Vacancy(
         Epoch epoch,
@@ -21,10 +23,16 @@ public record Vacancy(
         String reason,
         Optional<NodeId> successor,
         Optional<Completeness> completeness) {
-    /** The reason of a lease that was ended by the next grant. */
+    /**
+     * The reason that is recorded when a lease ends through the next grant, after its holder was suspected of having
+     * failed.
+     */
     public static final String DOUBTED = "doubted";
 
-    /** It had not run out: its holder may have gone on writing for a while. */
+    /**
+     * Returns true if the lease ended through an eager failover before it expired. Its holder may have continued to
+     * write for a short time.
+     */
     public boolean wasDoubted() {
         return !released && reason.equals(DOUBTED);
     }

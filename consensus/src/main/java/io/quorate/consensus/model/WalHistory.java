@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Answers questions about WAL positions from the recorded promotions: which of two goes further, and where one has left the
- * line of the other. A timeline that no recorded promotion opened is older than all of them (it stood before the cluster was
- * founded or adopted).
+ * Compares WAL positions using the recorded promotions. It determines which of two positions is further ahead, and
+ * where one diverged from the timeline history of the other. A timeline that no recorded promotion created counts as
+ * older than all recorded ones, because it existed before the cluster was created or adopted.
  */
 public final class WalHistory {
     private final Map<Timeline, Promotion> byTimeline = new HashMap<>();
@@ -19,15 +19,17 @@ public final class WalHistory {
     private final Optional<ReservedTimeline> reserved;
     private final boolean isRecordLost;
 
-    /** Of a cluster whose quorum was never recovered. */
+    /** Creates the history of a cluster that has never had a quorum recovery. */
     public WalHistory(
             List<Promotion> promotions, Optional<ReservedTimeline> reserved, List<ReservedTimeline> unreported) {
         this(promotions, reserved, unreported, false);
     }
 
     /**
-     * @param reserved the last reserved number
-     * @param unreported numbers that a promotion may have taken which was never reported
+     * Creates the history from the recorded promotions and timeline reservations.
+     *
+     * @param reserved the last reserved timeline
+     * @param unreported reserved timelines that may have been used by a promotion that was never reported
      * @param isRecordLost see {@link ClusterState#isRecordLost}
      */
     public WalHistory(
@@ -47,9 +49,10 @@ public final class WalHistory {
     }
 
     /**
-     * The epoch whose holder wrote this timeline. A number that nobody reserved is that of a promotion by hand, and older than all. When
-     * the quorum has been recovered, one below the last reserved may also have been reserved and forgotten since: it was reserved after
-     * the next lower one, so its epoch is at least that one's.
+     * Returns the epoch whose lease holder wrote this timeline. A timeline that was never reserved comes from a manual
+     * promotion and counts as older than all epochs. After a quorum recovery, however, the reservation of a timeline
+     * below the last reserved one may have been lost. Such a timeline was reserved after the next lower known timeline,
+     * so its epoch is at least the epoch of that one.
      */
     public Epoch epochOf(Timeline timeline) {
         Epoch exact = epochs.get(timeline.number());
@@ -61,8 +64,8 @@ public final class WalHistory {
     }
 
     /**
-     * Whether somebody must have opened it by hand: it is younger than the first promotion that is recorded, and nobody reserved its
-     * number. What is not told to this node yet looks the same.
+     * Returns true if the timeline appears to come from a manual promotion: it is newer than the first recorded
+     * promotion and was never reserved. A reservation that this node has not applied yet gives the same result.
      */
     public boolean isOpenedByHand(Timeline timeline) {
         boolean isYounger =
@@ -70,15 +73,16 @@ public final class WalHistory {
         return isYounger && epochOf(timeline).equals(Epoch.NONE);
     }
 
-    /** Compares by epoch, then by LSN: the order in which a new primary is chosen. */
+    /** Compares two positions by epoch and then by LSN. This is the order in which a new primary is chosen. */
     public int compare(WalPosition left, WalPosition right) {
         int byEpoch = epochOf(left.timeline()).compareTo(epochOf(right.timeline()));
         return byEpoch != 0 ? byEpoch : left.lsn().compareTo(right.lsn());
     }
 
     /**
-     * How many bytes of the WAL that ended at {@code end} a position lacks: 0 when its epoch is newer. One of an older epoch lacks
-     * at least one byte, and if it left that line, everything since the fork; empty when the records do not say where that was.
+     * Returns how many bytes of the WAL that ends at {@code end} are missing at {@code position}. The result is 0 if
+     * the position belongs to a newer epoch. A position of an older epoch lacks at least one byte, and if it has
+     * diverged, all WAL since the fork point. Returns empty if the fork point is not recorded.
      */
     public Optional<Long> lackedBytes(WalPosition position, WalPosition end) {
         int byEpoch = epochOf(position.timeline()).compareTo(epochOf(end.timeline()));
@@ -91,7 +95,7 @@ public final class WalHistory {
         return sharedWith(end, position).map(shared -> Math.max(1, end.lsn().bytesSince(shared)));
     }
 
-    /** The timeline of the latest promotion; empty before the first. */
+    /** Returns the timeline of the latest promotion, or empty before the first promotion. */
     public Optional<Timeline> newest() {
         return promotions.isEmpty()
                 ? Optional.empty()
@@ -99,10 +103,10 @@ public final class WalHistory {
     }
 
     /**
-     * How a position relates to the line that ends in {@code tip}. A timeline that is younger than the oldest recorded promotion
-     * and is no ancestor of the tip is a branch that was left behind: numbers are reserved through the log, so it belongs to a
-     * promotion of this cluster that came to nothing. The last reserved number, or a later one, may belong to a promotion of which
-     * this node has not been told yet.
+     * Returns how a position relates to the timeline history that ends in {@code tip}. A timeline that is newer than
+     * the oldest recorded promotion and is not an ancestor of the tip has diverged: timelines are reserved through the
+     * Raft log, so it belongs to an abandoned promotion of this cluster. The last reserved timeline, or a later one,
+     * may belong to a promotion that this node has not applied yet.
      */
     public Relation relationTo(Timeline tip, WalPosition position) {
         if (position.timeline().equals(tip)) {
@@ -125,8 +129,9 @@ public final class WalHistory {
     }
 
     /**
-     * How far a position's WAL is also part of the line that leads to {@code end}: its own LSN, or the fork where it left that
-     * line. Empty when the records do not say.
+     * Returns the LSN up to which the WAL at {@code position} is also part of the timeline history that leads to
+     * {@code end}. This is the position's own LSN, or the fork point if it has diverged. Returns empty if the recorded
+     * promotions are not sufficient to determine the LSN.
      */
     public Optional<Lsn> sharedWith(WalPosition end, WalPosition position) {
         Timeline tip = byTimeline.containsKey(end.timeline()) ? end.timeline() : newest().orElse(position.timeline());
@@ -137,7 +142,10 @@ public final class WalHistory {
         };
     }
 
-    /** Where the line that leads to {@code tip} left the given timeline; empty when no recorded promotion says so. */
+    /**
+     * Returns the LSN at which the timeline history of {@code tip} branched off from the given timeline, or empty if no
+     * recorded promotion shows this.
+     */
     private Optional<Lsn> forkTowards(Timeline tip, Timeline timeline) {
         Promotion child = byTimeline.get(tip);
         for (int steps = 0; child != null && steps <= promotions.size(); steps++) {
@@ -149,13 +157,15 @@ public final class WalHistory {
         return Optional.empty();
     }
 
-    /** See {@link #relationTo}. */
+    /** The result of {@link #relationTo}. */
     public enum Relation {
         IN_LINE,
         DIVERGED,
-        /** The timeline is newer than what is recorded here. */
+        /** The timeline is newer than the promotions that this node has applied. */
         NOT_TOLD,
-        /** The timeline is older than the oldest recorded promotion, and not its parent. */
+        /**
+         * The timeline is older than the oldest recorded promotion and is not the parent timeline of that promotion.
+         */
         BEFORE_RECORDS
     }
 }

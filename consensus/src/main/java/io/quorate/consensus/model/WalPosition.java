@@ -1,8 +1,8 @@
 package io.quorate.consensus.model;
 
 /**
- * How far a node's WAL goes, and on which timeline. Has no natural order: a timeline's number alone says nothing, so positions
- * are compared through the history ({@link WalHistory#compare}).
+ * A position in the WAL, consisting of a timeline and an LSN. Positions have no natural order, because the timeline ID
+ * alone does not show which one is ahead. Compare them with {@link WalHistory#compare}.
  */
 public record WalPosition(Timeline timeline, Lsn lsn) {
     @Override

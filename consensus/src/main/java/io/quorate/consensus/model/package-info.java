@@ -1,8 +1,9 @@
 /**
- * The values that the cluster agrees on: nodes, epochs, positions, the lease, the topology and the history.
+ * Defines the values of the replicated cluster state: nodes, epochs, WAL positions, the lease, the membership and the
+ * promotion history.
  *
- * <p>Records only: no clock, thread, randomness or IO may be named here, and no instant is ever stored. Start reading at {@link
- * io.quorate.consensus.model.ClusterState}.
+ * <p>This package contains only value types. It must not use clocks, threads, randomness or I/O, and it never stores an
+ * instant. Start reading at {@link io.quorate.consensus.model.ClusterState}.
  */
 @NullMarked
 package io.quorate.consensus.model;

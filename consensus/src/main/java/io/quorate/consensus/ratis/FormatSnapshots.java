@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has this node take a snapshot before its turn, when the latest one lets in agents that it has to keep out. One thread polls. */
+/**
+ * Takes a Raft snapshot early when the latest snapshot can still be opened by older agents that must be locked out.
+ * Only one thread may call {@link #poll}.
+ */
 final class FormatSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(FormatSnapshots.class);
     private static final Duration DEADLINE = Duration.ofSeconds(5);
@@ -40,7 +43,7 @@ final class FormatSnapshots {
         });
         var unused = underWay.thenAccept(failure -> {
             if (!failure.equals(TAKEN)) {
-                LOG.atWarn().log("no snapshot of format {} yet, the next attempt follows: {}", version, failure);
+                LOG.atWarn().log("could not take a Raft snapshot in format {}, will retry: {}", version, failure);
             }
         });
     }

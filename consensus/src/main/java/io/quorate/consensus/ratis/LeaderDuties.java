@@ -9,7 +9,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What Ratis 3.3 leaves undone on a leader. Called about every 100 ms, by one thread. */
+/** Performs the tasks of a Raft leader that Ratis 3.3 omits. A single thread calls this class about every 100 ms. */
 final class LeaderDuties {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderDuties.class);
     private static final Duration DEADLINE = Duration.ofSeconds(2);
@@ -34,19 +34,23 @@ final class LeaderDuties {
     }
 
     /**
-     * Ratis looks for its majority only when nothing else has happened for an election timeout: a leader that is cut off and is
-     * given commands more often than that would believe in itself for ever.
+     * Steps down if this leader cannot reach a majority. Ratis checks for a majority only after an election timeout
+     * without any other event, so a partitioned leader that receives commands more often than that would remain leader
+     * forever.
      */
     private void stepDownWhenCutOff() {
         pollsWithoutMajority = node.lacksMajorityFor(tuning.electionTimeoutMax()) ? pollsWithoutMajority + 1 : 0;
         if (pollsWithoutMajority == POLLS_UNTIL_CUT_OFF) {
             pollsWithoutMajority = 0;
-            LOG.atWarn().log("this node led and reaches no majority: it steps down");
+            LOG.atWarn().log("stepping down as Raft leader: could not reach a majority of the voters");
             submit(node::stepDown);
         }
     }
 
-    /** Ratis notices that a follower has lost the end of its log only when it has entries to send (RATIS-2523). */
+    /**
+     * Appends a no-op entry when the Raft log has been idle. Ratis notices that a follower has lost the end of its log
+     * only when the leader has entries to send (RATIS-2523).
+     */
     private void writeWhenIdle(long nanos, long applied) {
         if (applied != lastApplied || !node.isReadyLeader()) {
             lastApplied = applied;
@@ -69,7 +73,7 @@ final class LeaderDuties {
         });
     }
 
-    /** Asks Ratis for something; whether it comes about shows at a later poll. */
+    /** Submits a request to Ratis. A later poll shows whether the request took effect. */
     private interface Submission {
         CompletableFuture<RaftClientReply> submit() throws IOException;
     }

@@ -15,13 +15,16 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread {@code log-links}: does what {@link StalledLinks} says, with real sockets. While a leader stays and everybody answers it sends nothing. */
+/**
+ * Runs the {@code log-links} thread, which probes and resets the TCP connections to other voters as
+ * {@link StalledLinks} decides. It sends nothing while the leader is stable and all voters respond.
+ */
 final class LinkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LinkWatch.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final Duration SILENCE = Duration.ofSeconds(2);
 
-    /** TCP repeats its first packet after a second, and then waits twice as long. */
+    /** The timeout for a probe. TCP retransmits its first packet after one second, and then waits twice as long. */
     private static final Duration KNOCK = Duration.ofMillis(1200);
 
     private final RaftNode node;
@@ -42,7 +45,10 @@ final class LinkWatch implements AutoCloseable {
                 this::look, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** The outermost frame of the thread: an exception would silently end the schedule. */
+    /**
+     * Checks the connections once. This method catches all runtime exceptions, because an exception would silently
+     * cancel the scheduled task.
+     */
     private void look() {
         try {
             List<RaftPeer> others = node.otherVoters();
@@ -55,7 +61,7 @@ final class LinkWatch implements AutoCloseable {
             links.inTerm(node.leadership().term());
             links.look(others, silent, node.hasLedFor(SILENCE) ? heard : List.of());
         } catch (RuntimeException e) {
-            LOG.atWarn().setCause(e).log("the connections to the other voters could not be looked after");
+            LOG.atWarn().setCause(e).log("could not check the Raft connections to the other voters");
         }
     }
 
@@ -70,16 +76,19 @@ final class LinkWatch implements AutoCloseable {
         }
     }
 
-    /** Host and port, as gRPC reads them: an address of IPv6 stands in brackets. */
+    /** Parses the voter's host and port as gRPC does. An IPv6 address is enclosed in brackets. */
     private static InetSocketAddress addressOf(RaftPeer voter) {
         String address = voter.getAddress();
         int colon = address.lastIndexOf(':');
         return new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
     }
 
-    /** Ratis gives the old connections 3 s to end by themselves, unless its caller has been interrupted. */
+    /**
+     * Replaces the connections to the voter. The thread is interrupted first, because Ratis otherwise waits 3 s for the
+     * old connections to close.
+     */
     private void connectAnew(RaftPeer voter) {
-        LOG.atInfo().addKeyValue("voter", voter.getId()).log("a voter is in reach again: connecting anew");
+        LOG.atInfo().addKeyValue("voter", voter.getId()).log("a Raft voter is reachable again, reconnecting");
         Thread.currentThread().interrupt();
         try {
             node.connectAnew(voter);
@@ -88,7 +97,7 @@ final class LinkWatch implements AutoCloseable {
         }
     }
 
-    /** Does not wait for a knock that is under way. */
+    /** Stops the thread without waiting for a probe that is in progress. */
     @Override
     public void close() {
         thread.shutdownNow();

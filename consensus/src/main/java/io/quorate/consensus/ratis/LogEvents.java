@@ -1,10 +1,13 @@
 package io.quorate.consensus.ratis;
 
-/** What happens inside Ratis and matters outside. Called on Ratis's threads, some under its locks: must not block. */
+/**
+ * Receives events from Ratis. The methods are called on Ratis threads, sometimes while Ratis holds a lock, and must not
+ * block.
+ */
 interface LogEvents {
-    /** A command was applied, or leadership may have changed. */
+    /** Called when a command was applied or leadership may have changed. */
     void changed();
 
-    /** The log is dead on this node for good. */
+    /** Called when the Raft log on this node has failed permanently. */
     void died(String reason);
 }

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread {@code log-listener}: tells the subscribers, away from Ratis's threads. Several changes in a row may be told as one,
- * always with the newest state.
+ * Runs the {@code log-listener} thread, which notifies subscribers so that they do not run on Ratis threads. Several
+ * consecutive changes may be reported in one call, always with the newest state.
  */
 final class LogListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogListener.class);
@@ -31,7 +31,11 @@ final class LogListener implements AutoCloseable {
     private volatile boolean isClosed;
     private @Nullable Leadership told;
 
-    /** @param everyPoll is run about every 100 ms, on the listener's thread */
+    /**
+     * Creates the listener without starting its thread.
+     *
+     * @param everyPoll a task that runs on the listener's thread about every 100 ms
+     */
     LogListener(
             Supplier<AppliedState> applied,
             Supplier<Leadership> leadership,
@@ -53,7 +57,7 @@ final class LogListener implements AutoCloseable {
         subscribers.add(subscriber);
     }
 
-    /** Never blocks. */
+    /** Signals a change to the listener's thread. This method never blocks. */
     void changed() {
         changes.release();
     }
@@ -78,8 +82,8 @@ final class LogListener implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException | Error e) {
-            LOG.atError().setCause(e).log("the thread that watches the log has failed");
-            died.accept("the thread that watches the log has failed: " + e);
+            LOG.atError().setCause(e).log("the Raft log listener thread failed");
+            died.accept("the Raft log listener thread failed: " + e);
         }
     }
 
@@ -88,7 +92,7 @@ final class LogListener implements AutoCloseable {
             boolean hasChanged = changes.tryAcquire(POLL_MILLIS, TimeUnit.MILLISECONDS);
             changes.drainPermits();
             everyPoll.run();
-            // A follower that loses its leader is not told by Ratis.
+            // Ratis does not notify a follower that has lost its leader.
             Leadership now = leadership.get();
             if (hasChanged || !now.equals(told)) {
                 told = now;
@@ -102,7 +106,7 @@ final class LogListener implements AutoCloseable {
         try {
             subscriber.accept(newest);
         } catch (RuntimeException e) {
-            LOG.atError().setCause(e).log("a listener of the log failed");
+            LOG.atError().setCause(e).log("a subscriber of the Raft log threw an exception");
         }
     }
 }

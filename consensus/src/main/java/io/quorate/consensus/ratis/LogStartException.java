@@ -2,7 +2,10 @@ package io.quorate.consensus.ratis;
 
 import java.io.Serial;
 
-/** The log cannot be started on this node; the message is for people: what was found, and what to do about it. */
+/**
+ * Thrown when the Raft log cannot be started on this node. The message is meant for operators: it describes the problem
+ * and how to fix it.
+ */
 public final class LogStartException extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;
@@ -11,7 +14,10 @@ public final class LogStartException extends Exception {
         super(message);
     }
 
-    /** Also for what has to be written down before the log may go on. */
+    /**
+     * Creates an exception with a cause. This constructor is also used when a file that the Raft log needs before it
+     * can continue could not be written.
+     */
     public LogStartException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -34,13 +34,16 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the replica to Ratis: hands it committed entries, keeps its snapshots, reports what Ratis says. */
+/**
+ * Adapts the {@link Replica} to the Ratis state machine interface. It passes committed entries to the replica, stores
+ * its snapshots and forwards Ratis events.
+ */
 final class LogStateMachine extends BaseStateMachine {
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private final Replica replica;
     private final StoredFormat format;
     private final LogEvents events;
-    /** Where Ratis puts what a leader sends. */
+    /** The directory in which Ratis stores a snapshot that it receives from the leader. */
     private volatile @Nullable Path received;
 
     LogStateMachine(Replica replica, StoredFormat format, LogEvents events) {
@@ -70,12 +73,14 @@ final class LogStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Ratis installs a leader's snapshot only into a paused state machine, and ends the division when it is not. By now it has received
-     * all of it; next it puts it in the place of every earlier one and drops the log up to there, and flushes nothing of that. So it
-     * is done here: after a loss of power the snapshot would be empty, and this node could never start again.
+     * Pauses the state machine and flushes the received snapshot to disk. Ratis installs a leader's snapshot only into
+     * a paused state machine, and closes the division otherwise. At this point the whole snapshot has arrived. Next,
+     * Ratis replaces all earlier snapshots with it and drops the log up to that point, without flushing anything.
+     * Without the flush here, the snapshot could be empty after a power loss, and this node could never start again.
      *
-     * <p>Never at the same time as {@link #takeSnapshot}, on the thread that applies: what that has stored in a later format, and this node has
-     * told, would be replaced by an earlier one.
+     * <p>This method must not run concurrently with {@link #takeSnapshot}, which runs on the apply thread. Otherwise a
+     * snapshot that this node has already stored and announced in a later format could be replaced by one in an earlier
+     * format.
      */
     @Override
     public synchronized void pause() {
@@ -84,9 +89,10 @@ final class LogStateMachine extends BaseStateMachine {
             format.raise(arrived);
             SnapshotFile.forceAll(arrived);
         } catch (IOException e) {
-            throw new UncheckedIOException("a snapshot in " + arrived + " cannot be made durable", e);
+            throw new UncheckedIOException("could not flush the Raft snapshot in \"" + arrived + "\" to disk", e);
         }
-        // It is paused still when the last attempt failed after this, and the leader sends all of it again.
+        // The state machine is already paused if the previous attempt failed after this point and the leader resent the
+        // snapshot.
         if (getLifeCycleState() != LifeCycle.State.PAUSED) {
             getLifeCycle().transition(LifeCycle.State.PAUSING);
             getLifeCycle().transition(LifeCycle.State.PAUSED);
@@ -123,8 +129,9 @@ final class LogStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Runs on the leader only. Bad input is set on the transaction: a throw would leave the request without an answer. A command that is
-     * too large for an entry is refused here, because Ratis has a leader step down when it cannot append something.
+     * Validates a command before the leader appends it; followers do not call this method. Errors are set on the
+     * transaction, because throwing would leave the request without a response. An oversized command is rejected here,
+     * because Ratis makes a leader step down when it cannot append an entry.
      */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) {
@@ -134,8 +141,7 @@ final class LogStateMachine extends BaseStateMachine {
                 .build();
         int bytes = request.getMessage().getContent().size();
         if (bytes > ServerProperties.LARGEST_COMMAND_BYTES) {
-            return transaction.setException(new CodecException("the command has " + bytes + " bytes: allowed are up to "
-                    + ServerProperties.LARGEST_COMMAND_BYTES));
+            return transaction.setException(new CodecException("the command is too large for the Raft log: " + bytes + " bytes, expected at most " + ServerProperties.LARGEST_COMMAND_BYTES));
         }
         try {
             requireKnown(CommandCodec.decode(request.getMessage().getContent().toByteArray()));
@@ -145,15 +151,20 @@ final class LogStateMachine extends BaseStateMachine {
         return transaction;
     }
 
-    /** In the log it would end every agent like this one. */
+    /**
+     * Rejects a command that switches to a format version that this agent does not support. Once committed, such a
+     * command would stop every agent of this version.
+     */
     private static void requireKnown(ClusterCommand command) throws CodecException {
         if (command instanceof ClusterCommand.UseFormat next && next.version() > ClusterState.FORMAT_VERSION) {
-            throw new CodecException("the command has the cluster use format " + next.version()
-                    + ": this agent, which leads, knows 1 to " + ClusterState.FORMAT_VERSION);
+            throw new CodecException("cannot switch the cluster to format version " + next.version() + ": the agent on the Raft leader supports only 1 to " + ClusterState.FORMAT_VERSION);
         }
     }
 
-    /** Reads the log entry and nothing else: whatever the leader keeps beside it is missing on followers and in a replay. */
+    /**
+     * Applies a committed entry. This method reads only the log entry, because any other data in the leader's
+     * transaction context is missing on followers and during replay.
+     */
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         RaftProtos.LogEntryProto entry = transaction.getLogEntry();
@@ -173,7 +184,10 @@ final class LogStateMachine extends BaseStateMachine {
         events.changed();
     }
 
-    /** The pending commands may still commit: their proposers are told that the outcome is not known. */
+    /**
+     * Reports that this node is no longer the leader. Pending commands may still commit, so their proposers receive an
+     * unknown outcome.
+     */
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pending) {
         events.changed();
@@ -181,7 +195,7 @@ final class LogStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLogFailed(Throwable cause, RaftProtos.LogEntryProto entry) {
-        events.died("the Raft log cannot be written: " + cause);
+        events.died("could not write the Raft log: " + cause);
     }
 
     @Override

@@ -9,26 +9,31 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.util.SizeInBytes;
 
 /**
- * Sees to it that no vote is given twice. Ratis renames new metadata into place, and does not wait until that is on the disk: after a loss of
- * power they may be older than the last votes. The server then goes on in a term for which it cannot have voted.
+ * Prevents a node from voting twice in the same Raft term. Ratis renames its new metadata file into place without
+ * flushing the rename, so after a power loss the file may be older than the node's last votes. In that case this class
+ * advances the term to one in which the node cannot have voted.
  */
 final class LostVotes {
-    /** In the directory of a group: during which boot of the machine its server ran last. */
+    /** The file in a Raft group's directory that contains the kernel boot ID of the server's last run. */
     static final String LAST_RUN = "last-run";
 
     static final String NEVER = "never";
 
     private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
 
-    /** More elections than there can be before what was renamed is on the disk. */
+    /**
+     * The number of terms to skip. It exceeds the number of elections that can take place before a rename reaches the
+     * disk.
+     */
     private static final long PASSED_OVER = 1000;
 
     private LostVotes() {}
 
     /**
-     * Right before a server runs.
+     * Advances the Raft term if the machine has rebooted since an unclean shutdown of the server. Call this method
+     * immediately before the server starts.
      *
-     * @param group the directory of its group, which is there
+     * @param group the directory of the Raft group, which must exist
      */
     static void passOver(Path group) throws IOException {
         passOver(group, Files.readString(BOOT).strip());
@@ -39,7 +44,7 @@ final class LostVotes {
         if (last.equals(boot)) {
             return;
         }
-        // Every release makes Ratis's lock, and removes it when it ends in order.
+        // Every Quorate version creates the Ratis lock file and removes it on a clean shutdown.
         boolean hasLost = !last.equals(NEVER) && Files.exists(group.resolve(RaftDirectory.LOCK));
         if (hasLost && Files.exists(group.resolve(RaftDirectory.LOG).resolve(RaftDirectory.METADATA))) {
             try (RaftStorage storage = open(group, RaftStorage.StartupOption.RECOVER)) {
@@ -53,14 +58,20 @@ final class LostVotes {
         SnapshotFile.force(group);
     }
 
-    /** The server gives no vote any more: whatever it has given is on the disk when this returns, and the next run need not pass anything over. */
+    /**
+     * Flushes the node's votes to disk and marks the shutdown as clean, so that the next run does not skip any terms.
+     * Call this method only after the server has stopped voting.
+     */
     static void keep(Path group) throws IOException {
         SnapshotFile.force(group.resolve(RaftDirectory.LOG));
-        // Ratis leaves that to the end of the process, which may be too quick for it.
+        // Ratis deletes the lock file only at JVM exit, and the process may exit before that happens.
         Files.deleteIfExists(group.resolve(RaftDirectory.LOCK));
     }
 
-    /** Empty when it is not known, as after a run by an older release. */
+    /**
+     * Returns the boot ID of the server's last run, or an empty string if it is unknown, for example after a run by an
+     * older Quorate version.
+     */
     static String lastRun(Path group) throws IOException {
         Path file = group.resolve(LAST_RUN);
         return Files.exists(file) ? new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1) : "";

@@ -10,9 +10,10 @@ import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Ratis says about a command that was submitted, in the port's words. Only a reply that the replica wrote is an answer;
- * everything else leaves the outcome open, a refusal by a server that no longer leads included: its entry may still commit. The one
- * exception is a leader that is handing its leadership over: it refuses before it appends (RaftServerImpl.checkLeaderState).
+ * Converts the Ratis reply for a submitted command to a {@link ProposalOutcome}. Only a reply written by the replica is
+ * definitive. Anything else leaves the outcome unknown, including a refusal by a server that is no longer the leader,
+ * because the entry may still commit. The only exception is a leader that is transferring leadership, which refuses
+ * before it appends (RaftServerImpl.checkLeaderState).
  */
 final class Outcomes {
     private Outcomes() {}
@@ -22,7 +23,7 @@ final class Outcomes {
             return unknown(failure);
         }
         if (reply == null) {
-            return new ProposalOutcome.Unknown("Ratis gave no reply");
+            return new ProposalOutcome.Unknown("Ratis returned no reply");
         }
         if (reply.getException() instanceof LeaderSteppingDownException) {
             return new ProposalOutcome.NotLeader(Optional.empty());
@@ -30,7 +31,7 @@ final class Outcomes {
         if (!reply.isSuccess()) {
             Throwable exception = reply.getException();
             return exception == null
-                    ? new ProposalOutcome.Unknown("Ratis refused without a reason")
+                    ? new ProposalOutcome.Unknown("Ratis rejected the request without giving a reason")
                     : unknown(exception);
         }
         return decode(reply);
@@ -45,12 +46,12 @@ final class Outcomes {
 
     private static ProposalOutcome decode(RaftClientReply reply) {
         if (reply.getMessage() == null) {
-            return new ProposalOutcome.Unknown("the reply is empty");
+            return new ProposalOutcome.Unknown("the reply from the Raft log is empty");
         }
         try {
             return ReplyCodec.decode(reply.getMessage().getContent().toByteArray());
         } catch (CodecException e) {
-            return new ProposalOutcome.Unknown("the reply cannot be read: " + e.getMessage());
+            return new ProposalOutcome.Unknown("could not decode the reply from the Raft log: " + e.getMessage());
         }
     }
 }

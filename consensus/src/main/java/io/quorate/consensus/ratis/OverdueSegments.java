@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The segments of a log that ends before its own snapshot. A follower applies what a majority has committed before it has flushed it
- * itself, and may keep a snapshot of that; a snapshot of the leader's replaces the log without waiting for the files to go. After a loss
- * of power in such a moment Ratis refuses every entry behind the snapshot, for the gap before it, until the leader has purged them.
+ * Removes the segments of a Raft log that ends before its own snapshot. A follower applies committed entries before it
+ * has flushed them itself, and may store a snapshot of them. Also, a snapshot from the leader replaces the log without
+ * waiting for the old files to be deleted. After a power loss at such a moment, the log has a gap, and Ratis rejects
+ * every entry after the snapshot until the leader has purged those entries.
  */
 final class OverdueSegments {
     private static final Logger LOG = LoggerFactory.getLogger(OverdueSegments.class);
@@ -29,10 +30,11 @@ final class OverdueSegments {
     private OverdueSegments() {}
 
     /**
-     * Removes them: the snapshot has all that was in them. Only while no log is open in the directory. What cannot be read is left to
-     * Ratis, which refuses it and says why: it might go on beyond the snapshot.
+     * Deletes all log segments if the snapshot already contains all their entries. The Raft log in the directory must
+     * not be open. If a segment is unreadable, nothing is deleted, because the segment might extend beyond the
+     * snapshot; Ratis then reports the error.
      *
-     * @param snapshotIndex of the last entry in the snapshot
+     * @param snapshotIndex the index of the last entry in the snapshot
      */
     static void remove(Path directory, long snapshotIndex) throws IOException {
         List<LogSegmentPath> segments = segments(directory);
@@ -43,7 +45,7 @@ final class OverdueSegments {
         try {
             end = end(segments);
         } catch (IOException | RuntimeException damaged) {
-            LOG.atWarn().setCause(damaged).log("a segment of the log cannot be read");
+            LOG.atWarn().setCause(damaged).log("could not read a Raft log segment");
             return;
         }
         if (end >= snapshotIndex) {
@@ -52,11 +54,12 @@ final class OverdueSegments {
         LOG.atWarn()
                 .addKeyValue("end", end)
                 .addKeyValue("snapshot", snapshotIndex)
-                .log("the log ends before its snapshot: it begins anew behind that");
+                .log("removing Raft log segments that are older than the snapshot");
         for (LogSegmentPath segment : segments) {
             Files.delete(segment.getPath());
         }
-        // A segment that came back after a loss of power would leave a gap before the new ones.
+        // Flush the deletions, because a segment that reappeared after a power loss would leave a gap before the new
+        // segments.
         SnapshotFile.force(directory);
     }
 
@@ -71,7 +74,10 @@ final class OverdueSegments {
         }
     }
 
-    /** Index of the last entry. Torn bytes at the end are none; a closed segment has all that its name says, or is damaged. */
+    /**
+     * Returns the index of the last entry. A torn write at the end does not count as an entry. For a closed segment the
+     * index is taken from the file name, because the segment either has all those entries or is corrupt.
+     */
     private static long end(List<LogSegmentPath> segments) throws IOException {
         AtomicLong last = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
         for (LogSegmentPath segment : segments) {

@@ -17,12 +17,12 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
 /**
- * Refuses Ratis's client and admin services: whoever reaches them may change the group or delete it. The agent calls its own
- * server inside the process, so nobody needs them. (Ratis could move them to another port, but not to one of the system's
- * choosing.)
+ * Rejects calls to the client and admin services of Ratis, which would allow any caller to reconfigure or delete the
+ * Raft group. The agent calls its server in-process and does not need these services. (Ratis could move them to another
+ * port, but not to an ephemeral one.)
  *
- * <p>Also refuses what is meant for another Raft identity at the same address, which Ratis does not look at: a node that comes back under its
- * next one would else be answered for by the one before.
+ * <p>This class also rejects requests for another Raft identity at the same address, which Ratis does not check.
+ * Otherwise the old incarnation of a node could answer requests for its new incarnation.
  */
 final class PeerServiceOnly implements GrpcServices.Customizer, ServerInterceptor {
     private static final String ALLOWED = "ratis.grpc.RaftServerProtocolService";
@@ -45,11 +45,11 @@ final class PeerServiceOnly implements GrpcServices.Customizer, ServerIntercepto
             return new MeantForSelf<>(call, next.startCall(call, headers));
         }
         call.close(
-                Status.PERMISSION_DENIED.withDescription("only voters of the group are served here"), new Metadata());
+                Status.PERMISSION_DENIED.withDescription("this port serves only Raft requests between voters"), new Metadata());
         return new ServerCall.Listener<>() {};
     }
 
-    /** Whom a request is for; empty where it does not say. */
+    /** Returns the Raft peer to which the request is addressed, or empty if the request names none. */
     private static Optional<RaftPeerId> addressee(Object request) {
         RaftRpcRequestProto header;
         if (request instanceof AppendEntriesRequestProto append) {
@@ -64,7 +64,7 @@ final class PeerServiceOnly implements GrpcServices.Customizer, ServerIntercepto
         return header.getReplyId().isEmpty() ? Optional.empty() : Optional.of(RaftPeerId.valueOf(header.getReplyId()));
     }
 
-    /** Ends the call with the first request that is for somebody else. */
+    /** Closes the call at the first request that is addressed to another Raft peer. */
     private final class MeantForSelf<Q, A> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, A> call;
         private boolean isRefused;
@@ -83,7 +83,7 @@ final class PeerServiceOnly implements GrpcServices.Customizer, ServerIntercepto
             if (addressee.isPresent() && !addressee.get().equals(self)) {
                 isRefused = true;
                 call.close(
-                        Status.FAILED_PRECONDITION.withDescription("this is " + self + ", not " + addressee.get()),
+                        Status.FAILED_PRECONDITION.withDescription("the request reached Raft peer " + self + ", but is addressed to " + addressee.get()),
                         new Metadata());
                 return;
             }

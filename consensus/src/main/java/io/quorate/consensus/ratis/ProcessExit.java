@@ -2,15 +2,16 @@ package io.quorate.consensus.ratis;
 
 import org.apache.ratis.util.ExitUtils;
 
-/** Takes from Ratis the right to end the process, for good: an agent has to fence its node first. */
+/** Permanently prevents Ratis from terminating the process, because the agent must fence PostgreSQL before it exits. */
 final class ProcessExit {
     private static boolean isTaken;
 
     private ProcessExit() {}
 
     /**
-     * By default Ratis calls {@code System.exit} when it cannot listen on its port. Its switch for that, once touched, also
-     * replaces the handler for uncaught exceptions, which is the agent's: put back.
+     * Disables the {@code System.exit} call that Ratis makes by default when it cannot listen on its port. Loading the
+     * Ratis class that has this switch also replaces the agent's handler for uncaught exceptions, so this method
+     * restores the handler.
      */
     static synchronized void takeFromRatis() {
         if (!isTaken) {

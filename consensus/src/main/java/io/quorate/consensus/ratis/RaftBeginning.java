@@ -11,26 +11,32 @@ import java.util.stream.Stream;
 import org.apache.ratis.server.storage.RaftStorage;
 
 /**
- * The directory of a group as it is before its server has ever run: metadata with neither term nor vote, and a note of that. Whoever makes
- * it first, and writes down afterwards that the server may run, can tell a start that was broken off from a log that was lost.
+ * Initializes the directory of a Raft group before its server runs for the first time. The directory gets metadata
+ * without a term or vote, and a marker that the server has never run. A caller that initializes the directory first,
+ * and only then records that the server may run, can distinguish an interrupted first start from a lost Raft log.
  */
 final class RaftBeginning {
-    /** Where it is made: beneath the directory of all groups, and renamed when it is whole. */
+    /** The temporary directory, inside the directory of all groups, that is renamed once it is complete. */
     static final String UNFINISHED = "beginning";
 
     private final Path groups;
     private final Path group;
 
     /**
-     * @param groups the directory of all groups
-     * @param group that of this one, beneath it
+     * Creates an initializer for one Raft group.
+     *
+     * @param groups the directory that contains all groups
+     * @param group the directory of this group, inside {@code groups}
      */
     RaftBeginning(Path groups, Path group) {
         this.groups = groups;
         this.group = group;
     }
 
-    /** Durable when it returns. What is there stays. Only for a node that has never taken part. */
+    /**
+     * Creates the group's directory and flushes it to disk. An existing directory is kept. Call this method only on a
+     * node that has never participated in the group.
+     */
     void make() throws IOException {
         makeDirectory(groups.toAbsolutePath());
         if (!hasNeverRun() && Files.notExists(group.resolve(RaftDirectory.LOG).resolve(RaftDirectory.METADATA))) {
@@ -44,16 +50,20 @@ final class RaftBeginning {
             removeEmpty();
             Files.move(unfinished, group, StandardCopyOption.ATOMIC_MOVE);
         }
-        // Also when it was there: whoever has made it may have been ended before this.
+        // Flush even if the directory existed, because the process that created it may have been killed before this
+        // point.
         SnapshotFile.force(groups);
     }
 
-    /** False when that is not known. */
+    /** Returns true if the server is known never to have run, and false if it has run or this is unknown. */
     boolean hasNeverRun() throws IOException {
         return LostVotes.lastRun(group).equals(LostVotes.NEVER);
     }
 
-    /** Directories above that were there need not be readable. */
+    /**
+     * Creates the directory and its missing parents durably. Existing directories further up do not need to be
+     * readable.
+     */
     private static void makeDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
@@ -68,7 +78,10 @@ final class RaftBeginning {
         }
     }
 
-    /** What a start by an older release may have left, in which Ratis had only made directories and a lock. Fails if there is more. */
+    /**
+     * Removes the empty directories and the lock file that a start by an older Quorate version may have left. Fails if
+     * the group's directory contains any other file.
+     */
     private void removeEmpty() throws IOException {
         if (Files.notExists(group)) {
             return;
@@ -77,7 +90,7 @@ final class RaftBeginning {
         try (Stream<Path> all = Files.walk(group)) {
             for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
                 if (!Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)) {
-                    throw new IOException(each + " is there, and no metadata");
+                    throw new IOException("file \"" + each + "\" exists, but the Raft metadata is missing");
                 }
                 Files.delete(each);
             }

@@ -21,15 +21,16 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * What Raft keeps on disk, looked at from outside; safe to use while the log is running. Only {@link #begin}, {@link
- * #beforeRun} and {@link #retireOthers} change anything.
+ * Inspects the files that Raft stores on disk, and is safe to use while the Raft log is running. Only {@link #begin},
+ * {@link #beforeRun} and {@link #retireOthers} modify anything.
  *
- * @param path the directory that {@link RatisSettings#directory} names
- * @param cluster name of the cluster that the directory should belong to
- * @param recovery names the order of recovery that made the group; empty for the group of the founding
+ * @param path the directory given by {@link RatisSettings#directory}
+ * @param cluster the name of the cluster that the directory should belong to
+ * @param recovery the ID of the quorum recovery plan that created the Raft group; empty for the group created at
+ *     bootstrap
  */
 public record RaftDirectory(Path path, String cluster, String recovery) {
-    /** Where {@link #retireOthers} puts logs: beneath {@link #path}. */
+    /** The subdirectory of {@link #path} to which {@link #retireOthers} moves obsolete Raft logs. */
     public static final String RETIRED = "over-after-recovery";
 
     private static final String LOST_AND_FOUND = "lost+found";
@@ -37,47 +38,55 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
     static final String LOG = "current";
     static final String SNAPSHOTS = "sm";
     static final String METADATA = "raft-meta";
-    /** What says something of a server, and nothing of what it has voted for. */
+    /** The files that describe a server's run but contain no votes or log entries. */
     private static final Set<String> NO_LOG = Set.of(LOCK, LostVotes.LAST_RUN);
 
     private static final List<String> METADATA_KEYS = List.of("term", "votedFor");
 
     /**
-     * True when it holds nothing of any group, logs that a recovery of the quorum has put aside among them: this node has never taken
-     * part, or its disk is not mounted, or was wiped. A voter that forgot its vote must not come back under the same incarnation.
-     * Empty directories, a file system's lost+found and Ratis's lock are nothing.
+     * Returns true if the directory contains no data of any Raft group, not even a log that a quorum recovery retired.
+     * This means that the node has never participated, or that its disk is not mounted or was wiped. A voter that has
+     * lost its vote must not rejoin under the same incarnation. Empty directories, lost+found and the Ratis lock file
+     * are ignored.
      *
-     * @throws IOException when it could not be looked through, which is no answer
+     * @throws IOException if the directory could not be scanned, so that the result is unknown
      */
     public static boolean isEmpty(Path directory) throws IOException {
         return anythingBut(Set.of(LOST_AND_FOUND), directory, unused -> false).isEmpty();
     }
 
-    /** The same for a node that takes part in a recovered group: what {@link #retireOthers} has put aside does not count. */
+    /**
+     * Works like {@link #isEmpty}, but ignores the logs that {@link #retireOthers} has moved. Use this method on a node
+     * that belongs to a recovered group.
+     */
     public static boolean isEmptyAfterRecovery(Path directory) throws IOException {
         return anythingAfterRecovery(directory).isEmpty();
     }
 
-    /** A file for which {@link #isEmptyAfterRecovery} is false. */
+    /** Returns a file that makes {@link #isEmptyAfterRecovery} false, if there is one. */
     public static Optional<Path> anythingAfterRecovery(Path directory) throws IOException {
         return anythingBut(Set.of(LOST_AND_FOUND, RETIRED), directory, unused -> false);
     }
 
     /**
-     * Holds nothing but, perhaps, what {@link #begin} has made for this very group, whose server has never run.
+     * Returns true if the directory is empty, or contains only what {@link #begin} created for this group and the
+     * server has never run.
      *
-     * @throws IOException when it could not be looked through, which is no answer
+     * @throws IOException if the directory could not be scanned, so that the result is unknown
      */
     public boolean isUnused() throws IOException {
         return anythingBut(Set.of(LOST_AND_FOUND), path, this::isOwnBeginning).isEmpty();
     }
 
-    /** The same for a node that takes part in a recovered group, or may do so. */
+    /**
+     * Works like {@link #isUnused}, but ignores retired logs. Use this method on a node that belongs, or may belong, to
+     * a recovered group.
+     */
     public boolean isUnusedAfterRecovery() throws IOException {
         return anythingUsedAfterRecovery().isEmpty();
     }
 
-    /** A file for which {@link #isUnusedAfterRecovery} is false. */
+    /** Returns a file that makes {@link #isUnusedAfterRecovery} false, if there is one. */
     public Optional<Path> anythingUsedAfterRecovery() throws IOException {
         return anythingBut(Set.of(LOST_AND_FOUND, RETIRED), path, this::isOwnBeginning);
     }
@@ -87,19 +96,23 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
     }
 
     /**
-     * A node that has taken part lacks the log of this very group, or what says whom it has voted for: it must not come back as the same voter.
-     * Whatever else lies in the directory is no log of this group's.
+     * Returns true if the metadata of this Raft group, which records the node's vote, is missing. A node that has
+     * participated before must then not rejoin as the same voter. Other files in the directory do not count as a log of
+     * this group.
      */
     public boolean isLost() {
         return Files.notExists(metadata());
     }
 
-    /** The directory of this group was made, and its server has never run. False when that is not known. */
+    /**
+     * Returns true if this group's directory was initialized and its server has never run. Returns false if this is
+     * unknown.
+     */
     public boolean hasNeverRun() throws IOException {
         return new RaftBeginning(path, groupDirectory()).hasNeverRun();
     }
 
-    /** Which directories are nothing. */
+    /** Recognizes a group directory that was only initialized and therefore counts as empty. */
     private interface Beginning {
         boolean isIn(Path directory) throws IOException;
     }
@@ -134,19 +147,19 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
     }
 
     /**
-     * What the log tells, snapshot and entries, as far as they lie here: also entries of which it is not known whether they were
-     * committed. For a recovery of the quorum; see {@link StoredLog}.
+     * Reads the snapshot and all entries that are stored on this node, including entries that are not known to be
+     * committed. This is used for quorum recovery; see {@link StoredLog}.
      *
-     * @throws LogStartException if it cannot be read
+     * @throws LogStartException if the log cannot be read
      */
     public StoredLog read() throws LogStartException {
         return StoredLogReader.read(groupDirectory());
     }
 
     /**
-     * A server uses it, for whichever group and in whichever process.
+     * Returns true if a Raft server of any group, in any process, is using the directory.
      *
-     * @throws LogStartException if that cannot be found out
+     * @throws LogStartException if this cannot be determined
      */
     public boolean isInUse() throws LogStartException {
         for (Path entry : entries(path)) {
@@ -161,37 +174,38 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         if (Files.notExists(lock)) {
             return false;
         }
-        // A shared one needs no right to write: the disk may have become read-only.
+        // A shared lock needs no write permission, which matters if the disk has become read-only.
         try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.READ);
                 FileLock held = channel.tryLock(0, Long.MAX_VALUE, true)) {
             return held == null;
         } catch (OverlappingFileLockException ofThisProcess) {
             return true;
         } catch (IOException e) {
-            throw new LogStartException("whether an agent uses " + lock + " cannot be found out (" + e + ")", e);
+            throw new LogStartException("could not determine whether an agent holds the lock file \"" + lock + "\": " + e, e);
         }
     }
 
     /**
-     * Makes the directory with which the group's server runs for the first time, on this node that has never taken part. Durable when it
-     * returns; can be done again. Whoever notes only afterwards that the server may run finds a log from then on, or has lost it.
+     * Durably initializes the group's directory on a node that has never participated. This method is idempotent. If
+     * the caller records only afterwards that the server may run, a missing log from then on means that the log was
+     * lost.
      *
-     * @throws LogStartException if that is not possible
+     * @throws LogStartException if the directory cannot be initialized
      */
     public void begin() throws LogStartException {
         refuseOtherClusters();
         try {
             new RaftBeginning(path, groupDirectory()).make();
         } catch (IOException e) {
-            throw new LogStartException("Raft's directory " + path + " cannot be made (" + e + ")", e);
+            throw new LogStartException("could not create Raft directory \"" + path + "\": " + e, e);
         }
     }
 
     /**
-     * Right before the group's server runs: refuses what it should not start with, and sees to it that it gives no vote twice. Makes no log: one that
-     * was there a moment ago may have been moved away since.
+     * Validates the directory and protects against double voting, immediately before the group's server starts. This
+     * method never creates a log, because a log that existed a moment ago may have been moved away since.
      *
-     * @throws LogStartException saying what is wrong and what to do
+     * @throws LogStartException with a message that describes the problem and how to fix it
      */
     void beforeRun() throws LogStartException {
         check();
@@ -199,14 +213,15 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
             SnapshotSwap.finish(groupDirectory());
             LostVotes.passOver(groupDirectory());
         } catch (IOException e) {
-            throw new LogStartException("Raft's directory " + path + " cannot be made ready (" + e + ")", e);
+            throw new LogStartException("could not prepare Raft directory \"" + path + "\": " + e, e);
         }
     }
 
     /**
-     * Puts the logs of all other groups where no server looks for them, and keeps them: they are over. Only while no server uses one.
+     * Moves the obsolete logs of all other Raft groups to a subdirectory that no server reads, and retains them there.
+     * No server may be using these logs.
      *
-     * @throws LogStartException if that is not possible
+     * @throws LogStartException if a log cannot be moved
      */
     public void retireOthers() throws LogStartException {
         for (Path group : otherGroups()) {
@@ -214,20 +229,20 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
                 Path over = Files.createDirectories(path.resolve(RETIRED));
                 Files.move(group, over.resolve(group.getFileName()), StandardCopyOption.ATOMIC_MOVE);
             } catch (IOException e) {
-                throw new LogStartException("the log in " + group + " cannot be put aside (" + e + ")", e);
+                throw new LogStartException("could not move the obsolete Raft log in \"" + group + "\": " + e, e);
             }
         }
     }
 
     /**
-     * Refuses what Ratis would start with and should not, or would not start with and could not explain.
+     * Rejects a directory that Ratis would wrongly accept, or would reject without a useful explanation.
      *
-     * @throws LogStartException saying what is wrong and what to do
+     * @throws LogStartException with a message that describes the problem and how to fix it
      */
     void check() throws LogStartException {
         refuseOtherClusters();
         if (entries(groupDirectory().resolve(LOG)).isEmpty()) {
-            throw damaged("there is no log in " + groupDirectory());
+            throw damaged("there is no Raft log in \"" + groupDirectory() + "\"");
         }
         checkMetadata(metadata());
     }
@@ -236,12 +251,18 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         return groupDirectory().resolve(LOG).resolve(METADATA);
     }
 
-    /** Returns the directory of this group. A further file directly in it affects neither Ratis nor the checks in this class. */
+    /**
+     * Returns the directory of this group. An additional file directly in it affects neither Ratis nor the checks in
+     * this class.
+     */
     public Path groupDirectory() {
         return path.resolve(RaftNames.groupUuid(cluster, recovery).toString());
     }
 
-    /** Where Ratis would move a group that it is told to remove; never used, but its default lies in /tmp. */
+    /**
+     * Returns the directory to which Ratis would move a removed group. It is never used, but the Ratis default is in
+     * /tmp.
+     */
     Path removedGroups() {
         return path.resolve("removed");
     }
@@ -251,26 +272,22 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         try (Reader reader = Files.newBufferedReader(file)) {
             properties.load(reader);
         } catch (IOException | IllegalArgumentException e) {
-            throw damaged("Raft's metadata file " + file + " cannot be read (" + e + ")");
+            throw damaged("could not read Raft metadata file \"" + file + "\": " + e);
         }
         // Ratis renames an empty file into place when the disk is full while it records a term or a vote.
         if (!properties.keySet().containsAll(METADATA_KEYS)) {
-            throw damaged("Raft's metadata file " + file + " holds no term and vote; a full disk leaves it so");
+            throw damaged("Raft metadata file \"" + file + "\" contains no term and vote, which a full disk can cause");
         }
     }
 
     private LogStartException damaged(String found) {
-        return new LogStartException(found
-                + ". Do not repair it by hand: this node no longer knows whom it has voted for."
-                + " Move everything out of " + path + " and let the node join again under its next Raft incarnation");
+        return new LogStartException(found + ". Do not repair the directory manually: this node has lost the record of its Raft votes. Move all files out of \"" + path + "\" and have the node rejoin the cluster with a new Raft incarnation");
     }
 
     private void refuseOtherClusters() throws LogStartException {
         List<Path> others = otherGroups();
         if (!others.isEmpty()) {
-            throw new LogStartException("Raft directory " + path
-                    + " belongs to another cluster, or to another group of it (group "
-                    + others.get(0).getFileName() + "): the cluster '" + cluster + "' needs a directory of its own");
+            throw new LogStartException("Raft directory \"" + path + "\" belongs to another cluster, or to another Raft group of this cluster (group " + others.get(0).getFileName() + "): cluster \"" + cluster + "\" needs its own directory");
         }
     }
 
@@ -295,7 +312,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.toList();
         } catch (IOException e) {
-            throw new LogStartException("Raft directory " + directory + " cannot be read (" + e + ")", e);
+            throw new LogStartException("could not read Raft directory \"" + directory + "\": " + e, e);
         }
     }
 }

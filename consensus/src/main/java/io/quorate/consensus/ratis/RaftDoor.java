@@ -29,11 +29,12 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
 /**
- * Who may connect to the Raft port: voters that show who they are, and while a cluster changes over to TLS also those that do not yet. The
- * first byte tells the two apart. The agents' own port has such a door, too ({@code ApiDoor} in node-agent), in the classes of the other gRPC.
+ * Controls who may connect to the Raft port. Voters must authenticate with TLS; plaintext connections are also accepted
+ * while the cluster is migrating to TLS. The first byte of a connection shows which protocol it uses. The agent's API
+ * port has an equivalent class in node-agent, written against the agent's separate copy of gRPC.
  */
 final class RaftDoor implements GrpcServices.Customizer, InternalProtocolNegotiator.ProtocolNegotiator {
-    /** The type of the first record of TLS. */
+    /** The content type of a TLS handshake record, which is the first byte of a TLS connection. */
     private static final byte HANDSHAKE = 0x16;
 
     private static final String PROTOCOL = "TLSv1.3";
@@ -54,7 +55,10 @@ final class RaftDoor implements GrpcServices.Customizer, InternalProtocolNegotia
         this.encrypted = InternalProtocolNegotiators.serverTls(context);
     }
 
-    /** For the connections that this node opens. Without a named provider Ratis takes native code, which has to be unpacked into /tmp. */
+    /**
+     * Returns the TLS configuration for outgoing connections. The JDK provider is named explicitly, because Ratis
+     * otherwise uses native code that must be unpacked into /tmp.
+     */
     static GrpcTlsConfig dialling(PeerTls tls) {
         return GrpcTlsConfig.newBuilder()
                 .setMutualTls(true)
@@ -86,8 +90,11 @@ final class RaftDoor implements GrpcServices.Customizer, InternalProtocolNegotia
         plaintext.close();
     }
 
-    /** Stands in the place of the negotiation until it is known which one is meant. */
-    @SuppressWarnings("FutureReturnValueIgnored") // Listeners are told; nobody waits.
+    /**
+     * Takes the place of the protocol negotiator until the first byte shows whether the connection uses TLS or
+     * plaintext.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // Results are delivered to listeners, so no code waits for the futures.
     private final class FirstByte extends ByteToMessageDecoder {
         private final GrpcHttp2ConnectionHandler connection;
         private Optional<Object> beginning = Optional.empty();
@@ -106,7 +113,10 @@ final class RaftDoor implements GrpcServices.Customizer, InternalProtocolNegotia
             channel.closeFuture().addListener(closed -> over(channel));
         }
 
-        /** gRPC says by an event that the negotiation begins; it is told to whoever will lead it. */
+        /**
+         * Saves the event with which gRPC starts the negotiation, so that it can be passed to the negotiator that is
+         * chosen later.
+         */
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
             beginning = beginning.or(() -> Optional.of(event));
@@ -133,7 +143,10 @@ final class RaftDoor implements GrpcServices.Customizer, InternalProtocolNegotia
             pipeline.remove(this);
         }
 
-        /** One that was let in before everybody spoke TLS would else be served for as long as it lasts. */
+        /**
+         * Closes a plaintext connection once plaintext is no longer allowed. Otherwise a connection that was accepted
+         * before the TLS migration finished would be served indefinitely.
+         */
         private void endWithPlaintext(Channel channel) {
             long interval = Strangers.LONGEST.toMillis();
             Future<?> watch = channel.eventLoop()
@@ -155,7 +168,7 @@ final class RaftDoor implements GrpcServices.Customizer, InternalProtocolNegotia
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // Nobody waits for it.
+    @SuppressWarnings("FutureReturnValueIgnored") // No code waits for the channel to close.
     private static void end(Channel channel) {
         channel.close();
     }

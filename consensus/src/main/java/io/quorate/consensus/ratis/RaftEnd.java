@@ -11,28 +11,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of a Raft server. Ratis closes its files and its port first, then waits two seconds for its network threads to stay quiet. An agent that
- * is restarted has better use for them: its lease runs out meanwhile.
+ * Shuts down a Raft server with a bounded wait. Ratis closes its files and its port first, and then waits two seconds
+ * for its network threads to become idle. A restarting agent cannot afford that wait, because its lease keeps running
+ * out.
  */
 final class RaftEnd {
     private static final Logger LOG = LoggerFactory.getLogger(RaftEnd.class);
 
-    /** Ratis may wait for hours; nobody here does. */
+    /** The maximum time to wait for the server to close. Ratis itself may wait for hours. */
     private static final Duration LONGEST = Duration.ofSeconds(5);
 
     private static final Duration LOOK = Duration.ofMillis(10);
 
     private RaftEnd() {}
 
-    /** Returns when nothing of the server is left, or it takes too long. */
+    /** Closes the server, and returns when it has closed completely or the timeout has passed. */
     static void close(RaftServer server) {
         closeUntil(server, new InetSocketAddress(0), () -> false);
     }
 
     /**
-     * Returns as soon as another server can take its place.
+     * Closes the server, and returns as soon as its files and its port are free for another server.
      *
-     * @param address where it listens
+     * @param address the address on which the server listens
      */
     static void closeUntil(RaftServer server, InetSocketAddress address, BooleanSupplier areFilesClosed) {
         Thread closing = new Thread(() -> closeNow(server), "log-close");
@@ -68,7 +69,7 @@ final class RaftEnd {
         } catch (BindException taken) {
             return false;
         } catch (IOException e) {
-            LOG.atWarn().setCause(e).log("whether the Raft port is free is not known");
+            LOG.atWarn().setCause(e).log("could not determine whether the Raft port is free");
             return true;
         }
     }

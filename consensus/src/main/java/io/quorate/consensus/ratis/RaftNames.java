@@ -8,13 +8,19 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 
-/** Our names in Ratis's words. A peer's id is {@code node.incarnation}; a node's name holds no dot. */
+/**
+ * Converts cluster and node names to Ratis identifiers. A peer ID has the form {@code node.incarnation}; node names
+ * contain no dot.
+ */
 final class RaftNames {
     private static final int NO_PRIORITY = 0;
 
     private RaftNames() {}
 
-    /** Each recovery of the quorum makes another group: nobody of the one before can vote in it, or be counted. */
+    /**
+     * Returns the ID of the Raft group. Each quorum recovery creates a group with a different ID, so that voters of the
+     * previous group cannot vote or be counted in it.
+     */
     static UUID groupUuid(String cluster, String recovery) {
         String name = "quorate:" + cluster + (recovery.isEmpty() ? "" : ":" + recovery);
         return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
@@ -28,7 +34,10 @@ final class RaftNames {
         return RaftPeerId.valueOf(node.name() + "." + incarnation);
     }
 
-    /** All priorities are equal: a candidate would wait for every peer above it, dead ones too. */
+    /**
+     * Returns the Ratis peer for a voter. All peers have the same priority, because a candidate would otherwise wait
+     * for every peer with a higher priority, including failed ones.
+     */
     static RaftPeer peer(RaftVoter voter) {
         return RaftPeer.newBuilder()
                 .setId(peerId(voter.node(), voter.incarnation()))
@@ -41,7 +50,7 @@ final class RaftNames {
         return peer(new RaftVoter(member.id(), member.raftIncarnation(), member.raftAddress()));
     }
 
-    /** The node behind a peer, whatever its incarnation. */
+    /** Returns the node name of a peer ID, without the incarnation. */
     static NodeId node(RaftPeerId peer) {
         String id = peer.toString();
         return new NodeId(id.substring(0, id.lastIndexOf('.')));

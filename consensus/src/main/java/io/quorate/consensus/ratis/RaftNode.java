@@ -44,7 +44,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Raft server inside this process, and what is asked of it. Its methods may block on Ratis's locks; its hints do not. */
+/**
+ * Wraps the Raft server in this process. Requests may block on Ratis locks, but the methods that only report the node's
+ * current view do not.
+ */
 final class RaftNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
 
@@ -69,7 +72,11 @@ final class RaftNode implements AutoCloseable {
         this.group = group;
     }
 
-    /** @param network what the transport is wrapped into besides {@link PeerServiceOnly} */
+    /**
+     * Starts the Raft server.
+     *
+     * @param network an additional customizer for the gRPC transport, applied on top of {@link PeerServiceOnly}
+     */
     static RaftNode start(RatisSettings settings, StateMachine stateMachine, GrpcServices.Customizer network)
             throws LogStartException {
         settings.raftDirectory().beforeRun();
@@ -90,9 +97,7 @@ final class RaftNode implements AutoCloseable {
                 RaftEnd.close(server);
             }
             throw new LogStartException(
-                    "the Raft log in " + settings.directory() + " cannot be started for " + settings.self()
-                            + ", listening on " + settings.listenHost() + ":" + settings.listenPort() + ": "
-                            + rootOf(e),
+                    "could not start the Raft log in \"" + settings.directory() + "\" for node " + settings.self() + " on " + settings.listenHost() + ":" + settings.listenPort() + ": " + rootOf(e),
                     e);
         }
     }
@@ -120,7 +125,7 @@ final class RaftNode implements AutoCloseable {
         return RaftServer.newBuilder()
                 .setServerId(self)
                 .setGroup(RaftGroup.valueOf(group, peers))
-                // The builder's default wipes the directory.
+                // The builder's default option would wipe the directory.
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(ServerProperties.of(settings))
                 .setParameters(parameters)
@@ -138,7 +143,7 @@ final class RaftNode implements AutoCloseable {
         return info.getLifeCycleState().isRunning() && info.isLeader() && info.isLeaderReady();
     }
 
-    /** Another node that leads, as far as this one knows. */
+    /** Returns the Raft leader as far as this node knows, or empty if there is none or this node is the leader. */
     Optional<NodeId> otherLeader() {
         NodeId self = RaftNames.node(server.getId());
         return leader().filter(leader -> !leader.equals(self));
@@ -148,7 +153,7 @@ final class RaftNode implements AutoCloseable {
         return division.getRaftLog().getLastCommittedIndex();
     }
 
-    /** Neither an entry nor a snapshot. */
+    /** Returns true if the Raft log has neither an entry nor a snapshot. */
     boolean hasEmptyLog() {
         return division.getRaftLog().getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX;
     }
@@ -161,13 +166,15 @@ final class RaftNode implements AutoCloseable {
         return leader().isPresent();
     }
 
-    /** Why the server will not come back; empty while it works. */
+    /** Returns the reason why the server has failed permanently, or empty while it works. */
     Optional<String> whyDead() {
         return whyDead("Raft server", server.getLifeCycleState())
-                .or(() -> whyDead("Raft group's division", division.getInfo().getLifeCycleState()));
+                .or(() -> whyDead("Raft group division", division.getInfo().getLifeCycleState()));
     }
 
-    /** Submits a command under a call number of its own: no earlier answer can stand in for its application. */
+    /**
+     * Submits a command with a new call ID, so that Ratis cannot return a cached reply instead of applying the command.
+     */
     CompletableFuture<RaftClientReply> submit(byte[] command) throws IOException {
         return server.submitClientRequestAsync(RaftClientRequest.newBuilder()
                 .setClientId(client)
@@ -179,7 +186,7 @@ final class RaftNode implements AutoCloseable {
                 .build());
     }
 
-    /** True on a leader that has not heard from a majority for so long. */
+    /** Returns true if this node is the leader and has had no response from a majority within the limit. */
     boolean lacksMajorityFor(Duration limit) {
         if (!division.getInfo().isLeader()) {
             return false;
@@ -191,14 +198,20 @@ final class RaftNode implements AutoCloseable {
         return !reachesMajorityOf(division.getRaftConf().getAllPeers(), limit);
     }
 
-    /** Whether this leader has heard from a majority of these within the limit; it counts itself if it is one of them. */
+    /**
+     * Returns true if a majority of the given voters has responded to this leader within the limit. The leader counts
+     * itself if it is one of them.
+     */
     boolean reachesMajorityOf(Collection<RaftPeer> voters, Duration limit) {
         long reached = heardAmong(voters, limit).size()
                 + voters.stream().filter(this::isSelf).count();
         return 2 * reached > voters.size();
     }
 
-    /** The followers among these that have answered this leader within the limit; none unless it leads. */
+    /**
+     * Returns those of the given voters that have responded to this leader within the limit. The list is empty if this
+     * node is not the leader.
+     */
     List<RaftPeer> heardAmong(Collection<RaftPeer> voters, Duration limit) {
         if (!division.getInfo().isLeader()) {
             return List.of();
@@ -212,22 +225,25 @@ final class RaftNode implements AutoCloseable {
                 .toList();
     }
 
-    /** Ratis takes a follower for heard when a leadership begins: only after this time has each one that is heard really answered. */
+    /**
+     * Returns true if this node has been the leader for longer than the given time. Ratis treats every follower as
+     * responsive when a leadership begins, so response times are reliable only after this time.
+     */
     boolean hasLedFor(Duration time) {
         RaftProtos.RoleInfoProto role = division.getInfo().getRoleInfoProto();
         return role.hasLeaderInfo() && role.getRoleElapsedTimeMs() > time.toMillis();
     }
 
-    /** Also those that come or leave. */
+    /** Returns all voters except this node, including voters that are being added or removed. */
     List<RaftPeer> otherVoters() {
         return division.getRaftConf().getAllPeers().stream()
                 .filter(voter -> !isSelf(voter))
                 .toList();
     }
 
-    /** Ends the connections that this node has opened to that one. What is sent next opens new ones. */
+    /** Closes the connections that this node has opened to the voter. The next message opens new connections. */
     void connectAnew(RaftPeer voter) {
-        server.getServerRpc().handleException(voter.getId(), new IOException("the network was cut"), true);
+        server.getServerRpc().handleException(voter.getId(), new IOException("resetting the connection after a network partition"), true);
     }
 
     boolean isSelf(RaftPeer peer) {
@@ -238,19 +254,28 @@ final class RaftNode implements AutoCloseable {
         return List.copyOf(division.getRaftConf().getCurrentPeers());
     }
 
-    /** False while the voters change: a majority of those before has to agree, too, until that is committed. */
+    /**
+     * Returns false while a change of the voters is in progress. Until the change is committed, a majority of the
+     * previous voters must agree as well.
+     */
     boolean hasSettledVoters() {
         RaftConfiguration voters = division.getRaftConf();
         return voters.getPreviousPeers().isEmpty() && voters.getLogEntryIndex() <= committed();
     }
 
-    /** Of what this node has applied; there is none when nothing was applied since the last one. */
+    /**
+     * Takes a snapshot of the state that this node has applied. No snapshot is taken if nothing was applied since the
+     * last one.
+     */
     CompletableFuture<RaftClientReply> takeSnapshot(Duration deadline) {
         return server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(
                 client, server.getId(), group, lastCall.incrementAndGet(), deadline.toMillis()));
     }
 
-    /** Refused when others than {@code present} are voters by now. A new one takes part when it has caught up. */
+    /**
+     * Changes the set of voters. The request fails if the current voters differ from {@code present}. A new voter
+     * starts voting once it has caught up.
+     */
     CompletableFuture<RaftClientReply> changeVoters(List<RaftPeer> present, List<RaftPeer> next) throws IOException {
         return server.setConfigurationAsync(new SetConfigurationRequest(
                 client,
@@ -264,18 +289,18 @@ final class RaftNode implements AutoCloseable {
                         .build()));
     }
 
-    /** Gives leadership up to whomever the others elect. */
+    /** Gives up leadership, so that the voters elect a new leader. */
     CompletableFuture<RaftClientReply> stepDown() throws IOException {
         return transferLeadership((RaftPeerId) null, Duration.ofSeconds(1));
     }
 
-    /** Moves leadership to the node under whichever incarnation it is a voter. */
+    /** Transfers leadership to the given node, whichever Raft incarnation it currently has. */
     CompletableFuture<RaftClientReply> transferLeadership(NodeId to, Duration deadline) throws IOException {
         RaftPeerId target = division.getRaftConf().getAllPeers().stream()
                 .map(RaftPeer::getId)
                 .filter(peer -> RaftNames.node(peer).equals(to))
                 .findFirst()
-                .orElseThrow(() -> new IOException(to + " is no voter"));
+                .orElseThrow(() -> new IOException(to + " is not a Raft voter"));
         return transferLeadership(target, deadline).whenComplete((reply, failure) -> {
             if (failure != null || !reply.isSuccess()) {
                 leadOrStepDown();
@@ -284,8 +309,9 @@ final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * When the call to the next leader fails at once, Ratis 3.3 goes on to refuse every command as if leadership were about to
-     * move. That ends when somebody is elected, be it this node again.
+     * Steps down if this leader still rejects commands after a failed leadership transfer. When the call to the next
+     * leader fails immediately, Ratis 3.3 keeps rejecting every command as if the transfer were in progress. That state
+     * lasts until a leader is elected, which may be this node again.
      */
     private void leadOrStepDown() {
         var unused = begun(() -> submit(CommandCodec.encode(new ClusterCommand.Observe())))
@@ -294,7 +320,7 @@ final class RaftNode implements AutoCloseable {
                         : CompletableFuture.completedFuture(reply))
                 .whenComplete((reply, failure) -> {
                     if (failure != null) {
-                        LOG.atWarn().log("whether this node still leads is not known: {}", failure.toString());
+                        LOG.atWarn().log("could not determine whether this node is still the Raft leader: {}", failure.toString());
                     }
                 });
     }
@@ -311,7 +337,8 @@ final class RaftNode implements AutoCloseable {
     public void close() {
         RaftEnd.closeUntil(server, listen, this::isClosed);
         if (isClosed()) {
-            // Votes are given under this lock, and one that was asked for in the last moment may still be written.
+            // Ratis grants votes under this lock, and a vote that was requested at the last moment may still be being
+            // written.
             synchronized (division) {
                 keepVotes();
             }
@@ -326,7 +353,7 @@ final class RaftNode implements AutoCloseable {
         try {
             LostVotes.keep(directory);
         } catch (IOException e) {
-            LOG.atWarn().setCause(e).log("whether the last vote is on the disk is not known");
+            LOG.atWarn().setCause(e).log("could not confirm that the last Raft vote was flushed to disk");
         }
     }
 
@@ -346,10 +373,10 @@ final class RaftNode implements AutoCloseable {
             case NEW, STARTING, RUNNING, PAUSING, PAUSED -> false;
             case EXCEPTION, CLOSING, CLOSED -> true;
         };
-        return isDead ? Optional.of("the " + what + " is " + state) : Optional.empty();
+        return isDead ? Optional.of("the " + what + " is in state " + state) : Optional.empty();
     }
 
-    /** The innermost cause that says something. */
+    /** Returns the innermost cause that has a message. */
     private static Throwable rootOf(Throwable failure) {
         Throwable root = failure;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -3,14 +3,15 @@ package io.quorate.consensus.ratis;
 import java.time.Duration;
 
 /**
- * What may be tuned, the same on every node of a cluster.
+ * The tunable Raft parameters. They must be the same on every node of a cluster.
  *
- * @param electionTimeoutMin shortest silence of the leader after which an election starts
- * @param electionTimeoutMax longest such silence; a leader that reaches no majority for as long steps down
- * @param snapshotThreshold log entries between two snapshots (a command takes two entries)
- * @param logSegmentBytes size of a log file; what is purged is whole files, and the open one is kept on the heap
- * @param idleWriteInterval a leader whose log stands still writes once in this time, because Ratis repairs a follower that has
- *     lost the end of its log only while it has something to send (RATIS-2523)
+ * @param electionTimeoutMin the shortest time without a heartbeat from the leader after which an election starts
+ * @param electionTimeoutMax the longest such time; a leader that cannot reach a majority for this long steps down
+ * @param snapshotThreshold the number of log entries between two snapshots (each command takes two entries)
+ * @param logSegmentBytes the size of a log segment file; only whole segments are purged, and the open segment is kept
+ *     on the heap
+ * @param idleWriteInterval how often an idle leader writes a no-op entry, because Ratis repairs a follower that has
+ *     lost the end of its log only when there is something to send (RATIS-2523)
  */
 public record RaftTuning(
         Duration electionTimeoutMin,
@@ -23,41 +24,47 @@ public record RaftTuning(
     private static final Duration LEAST_IDLE_WRITE_INTERVAL = Duration.ofMillis(100);
     private static final int LEAST_LOG_SEGMENT_BYTES = 64 << 10;
 
-    /** Below the bounds above, which it is checked against. */
+    /**
+     * The default parameters. This field must be declared after the limits above, because the constructor checks
+     * against them.
+     */
     public static final RaftTuning DEFAULT =
             new RaftTuning(Duration.ofMillis(500), Duration.ofMillis(900), 1000, 1 << 20, Duration.ofSeconds(5));
 
     public RaftTuning {
         require(
                 electionTimeoutMin.compareTo(LEAST_ELECTION_TIMEOUT) >= 0,
-                "least election timeout",
+                "minimum election timeout",
                 text(electionTimeoutMin),
-                text(LEAST_ELECTION_TIMEOUT) + " or more");
-        // Voters that time out together split the vote: the range is what keeps them apart.
+                "at least " + text(LEAST_ELECTION_TIMEOUT));
+        // Voters that time out simultaneously split the vote, so the timeout must be a range.
         require(
                 electionTimeoutMax.compareTo(electionTimeoutMin) > 0
                         && electionTimeoutMax.compareTo(LONGEST_ELECTION_TIMEOUT) <= 0,
-                "longest election timeout",
+                "maximum election timeout",
                 text(electionTimeoutMax),
-                "more than " + text(electionTimeoutMin) + ", at most " + text(LONGEST_ELECTION_TIMEOUT));
-        require(snapshotThreshold >= 1, "snapshot threshold", snapshotThreshold, "1 or more");
+                "more than " + text(electionTimeoutMin) + " and at most " + text(LONGEST_ELECTION_TIMEOUT));
+        require(snapshotThreshold >= 1, "snapshot threshold", snapshotThreshold, "at least 1");
         require(
                 logSegmentBytes >= LEAST_LOG_SEGMENT_BYTES,
-                "log segment size",
+                "Raft log segment size",
                 logSegmentBytes,
-                LEAST_LOG_SEGMENT_BYTES + " bytes or more");
+                "at least " + LEAST_LOG_SEGMENT_BYTES + " bytes");
         require(
                 idleWriteInterval.compareTo(LEAST_IDLE_WRITE_INTERVAL) >= 0,
                 "idle write interval",
                 text(idleWriteInterval),
-                text(LEAST_IDLE_WRITE_INTERVAL) + " or more");
+                "at least " + text(LEAST_IDLE_WRITE_INTERVAL));
     }
 
     public RaftTuning withElectionTimeouts(Duration min, Duration max) {
         return new RaftTuning(min, max, snapshotThreshold, logSegmentBytes, idleWriteInterval);
     }
 
-    /** Smaller values than the defaults bound the disk more tightly and cost more writing. */
+    /**
+     * Returns a copy with a different snapshot threshold and segment size. Values below the defaults use less disk
+     * space but cause more writes.
+     */
     public RaftTuning withLogBounds(int newSnapshotThreshold, int newLogSegmentBytes) {
         return new RaftTuning(
                 electionTimeoutMin, electionTimeoutMax, newSnapshotThreshold, newLogSegmentBytes, idleWriteInterval);
@@ -69,7 +76,7 @@ public record RaftTuning(
 
     static void require(boolean isAllowed, String name, Object value, String allowed) {
         if (!isAllowed) {
-            throw new IllegalArgumentException(name + " is " + value + ": allowed is " + allowed);
+            throw new IllegalArgumentException("invalid value \"" + value + "\" for " + name + ": expected " + allowed);
         }
     }
 

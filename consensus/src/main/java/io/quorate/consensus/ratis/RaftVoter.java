@@ -6,18 +6,19 @@ import io.quorate.consensus.model.NodeId;
 /**
  * A voter of the Raft group.
  *
- * @param incarnation number of the node's Raft identity, from 1; a node that lost its Raft directory comes back under the next
- * @param address {@code host:port} at which the other voters reach it
+ * @param incarnation the number of the node's Raft identity, starting at 1; a node that has lost its Raft directory
+ *     rejoins with a new number
+ * @param address the {@code host:port} at which the other voters reach this voter
  */
 public record RaftVoter(NodeId node, int incarnation, String address) {
     public RaftVoter {
         if (incarnation < 1) {
             throw new IllegalArgumentException(
-                    "Raft incarnation of " + node + " is " + incarnation + ": allowed is 1 or more");
+                    "invalid value \"" + incarnation + "\" for the Raft incarnation of " + node + ": expected at least 1");
         }
         if (!Member.isAddress(address)) {
             throw new IllegalArgumentException(
-                    "Raft address of " + node + " is '" + address + "': expected the form host:port");
+                    "invalid value \"" + address + "\" for the Raft address of " + node + ": expected the form host:port");
         }
     }
 }

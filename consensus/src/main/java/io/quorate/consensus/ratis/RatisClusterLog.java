@@ -24,10 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicated log on Apache Ratis. Thread-safe.
+ * Implements the Raft log with Apache Ratis. This class is thread-safe.
  *
- * <p>Futures complete on the thread {@code log-outcomes}, listeners are called on {@code log-listener}: what is attached to
- * either must not block.
+ * <p>Futures complete on the {@code log-outcomes} thread, and listeners are called on the {@code log-listener} thread.
+ * Callbacks on either thread must not block.
  */
 public final class RatisClusterLog implements ClusterLog, LogStorage {
     private static final Logger LOG = LoggerFactory.getLogger(RatisClusterLog.class);
@@ -59,9 +59,9 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
     }
 
     /**
-     * Starts taking part; returns before a leader is known.
+     * Starts the Raft server, and returns without waiting for a leader.
      *
-     * @throws LogStartException if that is not possible; then no thread of it is left
+     * @throws LogStartException if the server cannot be started; no thread is left running in that case
      */
     public static RatisClusterLog open(RatisSettings settings) throws LogStartException {
         return open(settings, (builder, types) -> builder);
@@ -97,7 +97,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         return submissions.ask(
                 deadline,
                 reason -> {
-                    LOG.atInfo().addKeyValue("to", to).log("leadership was not transferred: {}", reason);
+                    LOG.atInfo().addKeyValue("to", to).log("could not transfer Raft leadership: {}", reason);
                     return false;
                 },
                 answer -> transfer(to, deadline, answer));
@@ -124,12 +124,15 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         return reason.<LogHealth>map(LogHealth.Dead::new).orElseGet(LogHealth.Healthy::new);
     }
 
-    /** Whether this node has never stored anything that a leader has sent, or as a leader. */
+    /** Returns true if this node has never stored a log entry or a snapshot, either as a follower or as the leader. */
     public boolean isEmpty() {
         return node.hasEmptyLog();
     }
 
-    /** How many voters there are, as far as this node knows; empty while a change of them is not committed yet, and may need those that leave. */
+    /**
+     * Returns the number of voters as far as this node knows. Returns empty while a change of the voters is not yet
+     * committed, because the voters being removed may still be needed.
+     */
     OptionalInt voters() {
         return node.hasSettledVoters() ? OptionalInt.of(node.voters().size()) : OptionalInt.empty();
     }
@@ -139,7 +142,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         if (isClosed.getAndSet(true)) {
             return;
         }
-        death.compareAndSet(null, "the log is closed");
+        death.compareAndSet(null, "the Raft log is closed");
         submissions.close();
         links.close();
         listener.close();
@@ -168,7 +171,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
                             (reply, failure) -> answer.complete(failure == null && reply.isSuccess()),
                             submissions.outcomes());
         } catch (IOException e) {
-            LOG.atInfo().addKeyValue("to", to).log("leadership was not transferred: {}", e.getMessage());
+            LOG.atInfo().addKeyValue("to", to).log("could not transfer Raft leadership: {}", e.getMessage());
             answer.complete(false);
         }
     }
@@ -183,12 +186,15 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
 
     private void died(String reason) {
         if (death.compareAndSet(null, reason)) {
-            LOG.atError().log("the Raft log of this node is dead: {}", reason);
+            LOG.atError().log("the Raft log on this node has failed: {}", reason);
         }
         listener.changed();
     }
 
-    /** What Ratis tells while the server starts arrives before the fields of the log are all set. */
+    /**
+     * Forwards Ratis events. Events can arrive while the server is starting, before all fields of the enclosing object
+     * are set.
+     */
     private final class Events implements LogEvents {
         @Override
         public void changed() {

@@ -11,16 +11,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What one node needs to take part in the log.
+ * The settings that one node needs to participate in the Raft log.
  *
- * @param cluster name of the cluster; the Raft group's id follows from it, so equal names must mean the same cluster
- * @param recovery names the order of recovery that made the group; empty for the group of the founding
- * @param incarnation number of this node's Raft identity, from 1
- * @param directory where Raft keeps its log and snapshots, for this node alone
- * @param listenHost address to listen on for the other voters
- * @param voters the group as it was first set up, this node among them; empty for a node that is added to a running group. Once
- *     the directory holds a group, that one counts
- * @param tls empty for connections without protection
+ * @param cluster the cluster name. The Raft group ID is derived from it, so different clusters must have different
+ *     names.
+ * @param recovery the ID of the quorum recovery plan that created the Raft group; empty for the group created at
+ *     bootstrap
+ * @param incarnation the number of this node's Raft identity, starting at 1
+ * @param directory the directory for this node's Raft log and snapshots, which must not be shared
+ * @param listenHost the address on which to listen for the other voters
+ * @param voters the initial voters, including this node; empty for a node that is added to a running group. Once the
+ *     directory contains a group, the stored voters take precedence.
+ * @param tls the TLS settings; empty for plaintext connections
  */
 public record RatisSettings(
         String cluster,
@@ -37,14 +39,14 @@ public record RatisSettings(
 
     public RatisSettings {
         voters = List.copyOf(voters);
-        require(!cluster.isBlank(), "cluster", "'" + cluster + "'", "a name");
-        require(incarnation >= 1, "Raft incarnation", incarnation, "1 or more");
-        require(!listenHost.isBlank(), "Raft listen host", "'" + listenHost + "'", "a host name or an IP address");
-        require(listenPort >= 1 && listenPort <= MAX_PORT, "Raft listen port", listenPort, "1 to " + MAX_PORT);
+        require(!cluster.isBlank(), "cluster", cluster, "a nonempty name");
+        require(incarnation >= 1, "Raft incarnation", incarnation, "at least 1");
+        require(!listenHost.isBlank(), "Raft listen host", listenHost, "a host name or an IP address");
+        require(listenPort >= 1 && listenPort <= MAX_PORT, "Raft listen port", listenPort, "an integer from 1 to " + MAX_PORT);
         requireVoters(self, incarnation, voters);
     }
 
-    /** Never recovered, with {@link RaftTuning#DEFAULT}. */
+    /** Returns settings with {@link RaftTuning#DEFAULT} for a cluster that has never had a quorum recovery. */
     public static RatisSettings of(
             String cluster,
             NodeId self,
@@ -81,7 +83,7 @@ public record RatisSettings(
                 cluster, recovery, self, incarnation, directory, listenHost, listenPort, voters, tuning, newTls);
     }
 
-    /** The directory's contents, for checks before the start and while running. */
+    /** Returns a view of the Raft directory, for checks before and after the server starts. */
     public RaftDirectory raftDirectory() {
         return new RaftDirectory(directory, cluster, recovery);
     }
@@ -89,7 +91,7 @@ public record RatisSettings(
     private static void requireVoters(NodeId self, int incarnation, List<RaftVoter> voters) {
         Set<NodeId> names = new HashSet<>();
         for (RaftVoter voter : voters) {
-            require(names.add(voter.node()), "voters", voter.node() + " twice", "each node once");
+            require(names.add(voter.node()), "voters", voter.node() + " twice", "a list that contains each node only once");
         }
         boolean standsAmongThem =
                 voters.stream().anyMatch(voter -> voter.node().equals(self) && voter.incarnation() == incarnation);
@@ -97,6 +99,6 @@ public record RatisSettings(
                 voters.isEmpty() || standsAmongThem,
                 "voters",
                 voters,
-                "a list that holds " + self + " with incarnation " + incarnation + ", or none");
+                "an empty list, or a list that contains " + self + " with incarnation " + incarnation);
     }
 }

@@ -12,9 +12,10 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.statemachine.ClusterStateMachine;
 
 /**
- * This node's copy of the state. One thread applies, any thread reads.
+ * Holds this node's copy of the cluster state. One thread applies commands, and any thread may read the state.
  *
- * <p>What a command comes to depends on the state and on the bytes of the log entry alone, so it is the same on every replica.
+ * <p>The result of a command depends only on the state and the bytes of the log entry, so it is the same on every
+ * replica.
  */
 final class Replica {
     private static final byte[] NO_REPLY = {};
@@ -36,15 +37,19 @@ final class Replica {
         events.changed();
     }
 
-    /** False after an invariant was broken: nothing is applied any more, and what there is must not outlive the process. */
+    /**
+     * Returns false after an invariant was violated. From then on no commands are applied, and the state must not be
+     * written to a snapshot.
+     */
     boolean isSound() {
         return isSound;
     }
 
     /**
-     * Never throws because of a command's content: an exception here would stop every Ratis server that reads the entry.
+     * Applies a committed command. This method never throws because of the command's content, since an exception would
+     * stop every Ratis server that reads the entry.
      *
-     * @return the reply to the proposer; without content when nothing was applied
+     * @return the reply for the proposer; empty if this replica has stopped applying commands
      */
     byte[] apply(long index, byte[] command) {
         if (!isSound) {
@@ -53,8 +58,7 @@ final class Replica {
         Transition transition = transition(applied.state(), command);
         if (transition.breaksInvariant()) {
             isSound = false;
-            events.died("broken invariant: "
-                    + transition.rejection().orElseThrow().detail() + " (log entry " + index + ")");
+            events.died("invariant violated: " + transition.rejection().orElseThrow().detail() + " (Raft log entry " + index + ")");
         } else {
             applied = new AppliedState(index, transition.state());
             events.changed();

@@ -9,17 +9,17 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** Ratis's settings: what differs from its defaults, and why. */
+/** Builds the Ratis configuration. The comments explain where and why it differs from the Ratis defaults. */
 final class ServerProperties {
     private static final int KIB = 1 << 10;
 
     /**
-     * Ratis takes a stored entry that is larger for damage. The largest that there can be is the whole state of a cluster with a long
-     * history, which begins a quorum recovery.
+     * The maximum size of a log entry; Ratis treats a larger stored entry as corrupt. The largest possible entry is the
+     * first command of a quorum recovery, which contains the whole state of a cluster with a long history.
      */
     static final int LARGEST_ENTRY_BYTES = 500 * KIB;
 
-    /** What Ratis adds to a command takes some hundred bytes at most. */
+    /** The maximum size of a command. Ratis adds at most a few hundred bytes to a command. */
     static final int LARGEST_COMMAND_BYTES = LARGEST_ENTRY_BYTES - KIB;
 
     private static final int MIB = 1 << 20;
@@ -41,18 +41,18 @@ final class ServerProperties {
                 properties, time(settings.tuning().electionTimeoutMin()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(
                 properties, time(settings.tuning().electionTimeoutMax()));
-        // By default a leader that lost its majority may not stand again for ten seconds.
+        // By default, a leader that has lost its majority cannot be a candidate again for ten seconds.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, time(Duration.ofSeconds(1)));
-        // By default a follower that was away for some seconds is tried only once a second, later every five: less
-        // often than it
-        // expects a heartbeat, so that it stands for election again and again, and learns only slowly what it has
-        // missed.
+        // By default, a follower that was unreachable for a few seconds is retried only once a second, and later every
+        // five seconds. That is less often than it expects a heartbeat, so it keeps starting elections and catches up
+        // slowly.
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms,2000000000");
-        // By default a process that was suspended for a minute closes its Raft server for good and lives on without it.
+        // By default, a process that was suspended for a minute closes its Raft server permanently and keeps running
+        // without it.
         RaftServerConfigKeys.setCloseThreshold(properties, time(Duration.ofHours(24)));
         RaftServerConfigKeys.setStagingTimeout(properties, time(Duration.ofSeconds(30)));
-        // Commands are guarded: the cache has nothing to add, and it is never asked (every submission has its own
-        // number).
+        // The retry cache is never hit, because every submission has a new call ID. It is not needed either, because
+        // commands carry their preconditions.
         RaftServerConfigKeys.RetryCache.setExpiryTime(properties, time(Duration.ofSeconds(60)));
     }
 
@@ -61,14 +61,14 @@ final class ServerProperties {
         RaftServerConfigKeys.setStorageDir(properties, List.of(directory.path().toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(
                 properties, directory.removedGroups().toFile());
-        // The open segment is kept on the heap, and only closed ones can be purged.
+        // The open segment is kept on the heap, and only closed segments can be purged.
         RaftServerConfigKeys.Log.setSegmentSizeMax(
                 properties, bytes(settings.tuning().logSegmentBytes()));
         RaftServerConfigKeys.Log.setPreallocatedSize(
                 properties, bytes(Math.min(256 * KIB, settings.tuning().logSegmentBytes())));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, bytes(2 * MIB));
-        // The other policy cuts the log at the damage, committed entries included.
+        // The alternative policy truncates the log at the corruption, which would discard committed entries.
         RaftServerConfigKeys.Log.setCorruptionPolicy(properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
     }
 
@@ -76,11 +76,11 @@ final class ServerProperties {
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
         RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(
                 properties, settings.tuning().snapshotThreshold());
-        // Stopping is not special: a stop and a crash leave the same files.
+        // Take no snapshot at shutdown, so that a clean stop and a crash leave the same files.
         RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
         RaftServerConfigKeys.Snapshot.setCreationGap(properties, 1);
         RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, 3);
-        // A dead member must not pin the log; it gets a snapshot when it is back.
+        // A failed member must not prevent the log from being purged. It receives a snapshot when it returns.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
         RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, true);
@@ -92,7 +92,7 @@ final class ServerProperties {
         RaftServerConfigKeys.Log.setQueueByteLimit(properties, bytes(MIB));
         RaftServerConfigKeys.Write.setByteLimit(properties, bytes(MIB));
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, bytes(LARGEST_ENTRY_BYTES));
-        // Ratis refuses less than the appender's limit plus 1 MiB.
+        // Ratis requires at least the appender's buffer limit plus 1 MiB.
         GrpcConfigKeys.setMessageSizeMax(properties, bytes(2 * MIB));
     }
 

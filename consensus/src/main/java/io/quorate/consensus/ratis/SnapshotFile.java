@@ -18,8 +18,8 @@ import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.util.MD5FileUtil;
 
 /**
- * An applied state in a file: magic number, index of the last command, the state. The checksum stands in a second file beside
- * it, where Ratis looks for it.
+ * Reads and writes Raft snapshot files. A snapshot consists of a magic number, the index of the last applied command,
+ * and the cluster state. Its checksum is stored in a separate file, where Ratis expects it.
  */
 final class SnapshotFile {
     static final String UNFINISHED = ".unfinished";
@@ -30,9 +30,9 @@ final class SnapshotFile {
     private SnapshotFile() {}
 
     /**
-     * Puts the file in place whole or not at all, and durably; returns its checksum.
+     * Writes a snapshot atomically and durably, and returns its checksum.
      *
-     * @param readers format that an agent has to know to read it
+     * @param readers the format version that an agent must support to read the snapshot
      */
     static MD5Hash write(Path file, AppliedState applied, int readers) throws IOException {
         byte[] content = encode(applied, readers);
@@ -40,7 +40,7 @@ final class SnapshotFile {
         Path unfinished = directory.resolve(file.getFileName() + UNFINISHED);
         writeDurably(unfinished, content);
         MD5Hash checksum = MD5Hash.newInstance(MD5FileUtil.newMD5().digest(content));
-        // The checksum first: a snapshot that can be seen can be verified, and be sent to a follower.
+        // Write the checksum first, so that every visible snapshot can be verified and sent to a follower.
         MD5FileUtil.saveMD5File(file.toFile(), checksum);
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
         force(directory);
@@ -48,25 +48,29 @@ final class SnapshotFile {
     }
 
     /**
-     * What a file holds.
+     * The content of a snapshot file.
      *
-     * @param readers format that an agent has to know to read it
+     * @param readers the format version that an agent must support to read the snapshot
      */
     record Content(AppliedState applied, int readers) {}
 
-    /** @throws IOException naming the file, if it is not what was written or comes from a newer version */
+    /**
+     * Reads a snapshot and verifies its checksum.
+     *
+     * @throws IOException with the file name, if the file is corrupt or was written by a newer version
+     */
     static Content read(Path file) throws IOException {
         byte[] content = Files.readAllBytes(file);
         MD5Hash expected = MD5FileUtil.readStoredMd5ForFile(file.toFile());
         MD5Hash found = MD5Hash.newInstance(MD5FileUtil.newMD5().digest(content));
         if (!found.equals(expected)) {
             throw new IOException(
-                    "snapshot " + file + " is damaged: its checksum is " + found + ", recorded is " + expected);
+                    "Raft snapshot \"" + file + "\" is corrupt: its checksum is " + found + ", expected " + expected);
         }
         try {
             return decode(content);
         } catch (CodecException e) {
-            throw new IOException("snapshot " + file + " cannot be read: " + e.getMessage(), e);
+            throw new IOException("could not read Raft snapshot \"" + file + "\": " + e.getMessage(), e);
         }
     }
 
@@ -82,7 +86,7 @@ final class SnapshotFile {
     private static Content decode(byte[] content) throws CodecException {
         ByteBuffer buffer = ByteBuffer.wrap(content);
         if (content.length < HEADER || buffer.getInt() != MAGIC) {
-            throw new CodecException("it does not start like a snapshot of this version");
+            throw new CodecException("the file does not have the snapshot header of this version");
         }
         long index = buffer.getLong();
         byte[] state = new byte[buffer.remaining()];
@@ -91,7 +95,10 @@ final class SnapshotFile {
         return new Content(new AppliedState(index, stored.state()), stored.readers());
     }
 
-    /** The snapshots below this directory that have arrived whole, as their checksums tell. */
+    /**
+     * Returns the snapshots below the directory that were received completely, as shown by the presence of their
+     * checksum files.
+     */
     static List<Path> wholeIn(Path directory) throws IOException {
         if (Files.notExists(directory)) {
             return List.of();
@@ -117,7 +124,7 @@ final class SnapshotFile {
         }
     }
 
-    /** Whatever lies in this directory, at any depth, is on the disk afterwards. None is no error. */
+    /** Flushes the directory and everything below it to disk. A missing directory is not an error. */
     static void forceAll(Path directory) throws IOException {
         if (Files.notExists(directory)) {
             return;
@@ -129,7 +136,10 @@ final class SnapshotFile {
         }
     }
 
-    /** A file's content, or a directory's names: a rename is durable only when its directory is. */
+    /**
+     * Flushes a file's content or a directory's entries to disk. A rename is durable only after its directory has been
+     * flushed.
+     */
     static void force(Path path) throws IOException {
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             channel.force(true);

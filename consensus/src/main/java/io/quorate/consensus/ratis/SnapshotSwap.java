@@ -9,16 +9,21 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Ratis puts a snapshot that has come from the leader in the place of its own by two renames: the old one aside, the new one in. A process that ends
- * between them leaves none, and a log that begins behind it. The old one fits: the log is cut only afterwards.
+ * Recovers from an interrupted snapshot installation. Ratis installs a snapshot from the leader with two renames: it
+ * moves the old snapshot directory away and then moves the new one into place. If the process dies between the two, the
+ * node has no snapshot, and its log lacks the earlier entries. The old snapshot can be restored, because Ratis
+ * truncates the log only after both renames.
  */
 final class SnapshotSwap {
-    /** How Ratis names what it has put aside, with the time behind. */
+    /** The prefix of the name to which Ratis renames the old snapshot directory. A timestamp follows it. */
     private static final String ASIDE = RaftDirectory.SNAPSHOTS + ".tmp";
 
     private SnapshotSwap() {}
 
-    /** Right before a server runs. */
+    /**
+     * Restores the old snapshot directory if none is in place, and deletes leftover ones. Call this method immediately
+     * before the server starts.
+     */
     static void finish(Path group) throws IOException {
         Path snapshots = group.resolve(RaftDirectory.SNAPSHOTS);
         for (Path aside : putAside(group)) {
@@ -31,7 +36,7 @@ final class SnapshotSwap {
         }
     }
 
-    /** The latest first. */
+    /** Returns the renamed old snapshot directories, newest first. */
     private static List<Path> putAside(Path group) throws IOException {
         try (Stream<Path> entries = Files.list(group)) {
             return entries.filter(entry -> String.valueOf(entry.getFileName()).startsWith(ASIDE))

@@ -4,9 +4,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Notices a replica that no longer applies what is committed. Thread-safe.
+ * Detects a replica that has stopped applying committed entries. This class is thread-safe.
  *
- * <p>Time counts only as far as it was watched: a process that wakes from a long pause has not stalled.
+ * <p>Each observation adds only a limited amount of time, so a process that resumes after a long pause is not
+ * considered stalled.
  */
 final class StallWatch {
     static final Duration LIMIT = Duration.ofSeconds(10);
@@ -18,10 +19,10 @@ final class StallWatch {
     private long stalledNanos;
 
     /**
-     * Looks once.
+     * Records one observation of the replica's progress.
      *
-     * @param nanos the monotonic clock
-     * @return why the replica counts as stalled; empty while it does not
+     * @param nanos the current time of the monotonic clock
+     * @return the reason why the replica is considered stalled, or empty if it is not
      */
     synchronized Optional<String> observe(long nanos, boolean hasLeader, long committed, long applied) {
         boolean stands = hasLeader && committed > applied && applied == lastApplied;
@@ -29,8 +30,7 @@ final class StallWatch {
         lastNanos = nanos;
         lastApplied = applied;
         return stalledNanos > LIMIT.toNanos()
-                ? Optional.of("nothing was applied for " + LIMIT.toSeconds() + " s: stands at log entry " + applied
-                        + ", committed is " + committed)
+                ? Optional.of("no Raft log entry was applied for " + LIMIT.toSeconds() + " s: the last applied entry is " + applied + ", the last committed entry is " + committed)
                 : Optional.empty();
     }
 }

@@ -9,12 +9,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Finds the connections that are to be made anew after a network has healed. What was sent into a cut is sent again by TCP after pauses that double,
- * up to two minutes, and all else waits behind it; Ratis has no setting for that. So a silent voter is knocked at, and its connections are replaced
- * when a knock gets through after one was lost. A voter that is only slow keeps its connections: a new handshake would make it slower. Used by one
- * thread.
+ * Decides which connections to reset after a network partition has healed. TCP retransmits the data that was sent
+ * during the partition at doubling intervals of up to two minutes, and all later data waits behind it. Ratis has no
+ * setting for this. This class therefore probes a silent voter, and resets its connections when a probe succeeds after
+ * an earlier one was lost. A voter that is only slow keeps its connections, because a new handshake would slow it down
+ * further. This class is not thread-safe.
  *
- * @param <P> a voter
+ * @param <P> the type that represents a voter
  */
 final class StalledLinks<P> {
     private final Function<P, Knock> knock;
@@ -23,11 +24,11 @@ final class StalledLinks<P> {
     private OptionalLong term = OptionalLong.empty();
     private boolean hasTermChanged;
 
-    /** What has come of an attempt to connect. */
+    /** The result of an attempt to connect to a voter. */
     enum Knock {
         ACCEPTED,
 
-        /** Its host is there, and nobody listens. */
+        /** The host is reachable, but no process listens on the port. */
         REFUSED,
 
         LOST
@@ -39,9 +40,10 @@ final class StalledLinks<P> {
     }
 
     /**
-     * A follower waits for nobody but its leader. But in an election it may have asked everybody, so each is knocked at once in the next look.
+     * Records the current Raft term. A follower normally waits only for its leader, but during an election it may have
+     * contacted every voter. After a term change, the next check therefore probes each voter once.
      *
-     * @param now the term that this node is in
+     * @param now the current term of this node
      */
     void inTerm(long now) {
         hasTermChanged |= term.isPresent() && term.getAsLong() != now;
@@ -49,14 +51,17 @@ final class StalledLinks<P> {
     }
 
     /**
-     * @param voters all others
-     * @param silent those of them whose answer this node waits for
-     * @param heard those whose connections are known to work
+     * Probes the voters whose connections may be stalled, and resets the connections to those that are reachable again.
+     *
+     * @param voters all other voters
+     * @param silent the voters from which this node is awaiting a response
+     * @param heard the voters whose connections are known to work
      */
     void look(Collection<P> voters, Collection<P> silent, Collection<P> heard) {
         lost.retainAll(voters);
         lost.removeAll(heard);
-        // Also those that this node has nothing to say to now: it will when it stands for election.
+        // Also probe unreachable voters that this node is not sending to now, because it will contact them when it
+        // becomes a candidate.
         Set<P> due = new LinkedHashSet<>(lost);
         due.addAll(hasTermChanged ? voters : silent);
         hasTermChanged = false;

@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which agents can open what this node has stored. An agent begins with the latest snapshot, and leaves at once if that is of a later format
- * than it knows: so the snapshot keeps out who would not understand the log after it. Thread-safe.
+ * Tracks the format version that an agent must support to open this node's Raft log. An agent loads the latest snapshot
+ * first and exits immediately if it does not support the snapshot's format. The snapshot thus locks out agents that
+ * could not interpret the entries after it. This class is thread-safe.
  */
 final class StoredFormat {
     private static final Logger LOG = LoggerFactory.getLogger(StoredFormat.class);
@@ -17,33 +18,39 @@ final class StoredFormat {
     private final AtomicInteger asked = new AtomicInteger(ClusterState.FIRST_FORMAT_VERSION);
     private volatile int stored = ClusterState.FIRST_FORMAT_VERSION;
 
-    /** From now on every snapshot is of this format, or of a later one. */
+    /** Requires every future snapshot to have at least the given format version. */
     void ask(int version) {
         asked.accumulateAndGet(version, Math::max);
     }
 
-    /** Of the latest snapshot; the first one as long as there is none. */
+    /** Returns the format version of the latest snapshot, or the first format version if there is no snapshot. */
     int stored() {
         return stored;
     }
 
-    /** Of the next snapshot. */
+    /** Returns the format version for the next snapshot. */
     int next(ClusterState state) {
         return Math.max(asked.get(), state.formatVersion());
     }
 
-    /** The latest snapshot would let in who does not understand this state. */
+    /**
+     * Returns true if the latest snapshot has an earlier format than required, so that an agent that cannot interpret
+     * this state could still open it.
+     */
     boolean isBehind(ClusterState state) {
         return next(state) > stored;
     }
 
-    /** There is another latest snapshot. */
+    /** Records the format version of a new latest snapshot. */
     void stored(int version) {
         ask(version);
         stored = version;
     }
 
-    /** What a leader has sent may be of an earlier format than this node has come to: it must not replace a later one. */
+    /**
+     * Rewrites the snapshots received from the leader with this node's format version where theirs is earlier. A
+     * received snapshot must not lower the stored format.
+     */
     void raise(Path arrived) throws IOException {
         int least = asked.get();
         for (Path file : SnapshotFile.wholeIn(arrived)) {
@@ -51,7 +58,7 @@ final class StoredFormat {
             try {
                 content = SnapshotFile.read(file);
             } catch (IOException notForThisAgent) {
-                LOG.atWarn().log("{}: the log ends when it is loaded", notForThisAgent.getMessage());
+                LOG.atWarn().log("{}; the Raft log will stop when it loads this snapshot", notForThisAgent.getMessage());
                 continue;
             }
             if (content.readers() < least) {

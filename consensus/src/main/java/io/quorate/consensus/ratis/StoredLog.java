@@ -3,14 +3,17 @@ package io.quorate.consensus.ratis;
 import io.quorate.consensus.log.AppliedState;
 
 /**
- * A log as it lies on one node's disk, read to its very end.
+ * The result of reading one node's Raft log from disk up to its last entry.
  *
- * @param term of the last entry; 0 for an empty log
- * @param index of the last entry, whatever it is; 0 for an empty log
- * @param applied the state that all commands come to, committed or not
+ * @param term the term of the last entry; 0 for an empty log
+ * @param index the index of the last entry of any type; 0 for an empty log
+ * @param applied the state after applying all stored commands, whether or not they were committed
  */
 public record StoredLog(long term, long index, AppliedState applied) {
-    /** Has every entry that the other has, and more, as Raft judges candidates. */
+    /**
+     * Returns true if this log is more up-to-date than one with the given last term and index, by the rule with which
+     * Raft compares candidates.
+     */
     public boolean isAheadOf(long otherTerm, long otherIndex) {
         return term != otherTerm ? term > otherTerm : index > otherIndex;
     }

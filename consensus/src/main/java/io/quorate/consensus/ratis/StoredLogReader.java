@@ -17,7 +17,10 @@ import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.util.SizeInBytes;
 
-/** Reads a group's directory without a server: the latest snapshot, then every entry after it. */
+/**
+ * Reads the directory of a Raft group without starting a server. It loads the latest snapshot and applies every entry
+ * after it.
+ */
 final class StoredLogReader {
     private static final Pattern SNAPSHOT = Pattern.compile("snapshot\\.([0-9]+)_([0-9]+)");
     private static final SizeInBytes LARGEST_ENTRY = SizeInBytes.valueOf("64MB");
@@ -36,7 +39,7 @@ final class StoredLogReader {
             reader.readSegments(groupDirectory.resolve("current"));
             return new StoredLog(reader.term, reader.index, reader.replica.applied());
         } catch (IOException | RuntimeException e) {
-            throw new LogStartException("the log in " + groupDirectory + " cannot be read (" + e + ")", e);
+            throw new LogStartException("could not read the Raft log in \"" + groupDirectory + "\": " + e, e);
         }
     }
 
@@ -63,7 +66,7 @@ final class StoredLogReader {
                 .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
                 .toList();
         for (LogSegmentPath segment : segments) {
-            // The last bytes of a crash are no entry: what comes before them is the log.
+            // A crash can leave an incomplete entry at the end. The entries before it form the log.
             int unused = LogSegment.readSegmentFile(
                     segment.getPath().toFile(),
                     segment.getStartEnd(),
@@ -77,7 +80,7 @@ final class StoredLogReader {
     private void accept(LogEntryProto entry) {
         if (entry.getIndex() > appliedIndex + 1) {
             throw new IllegalStateException(
-                    "entry " + (appliedIndex + 1) + " is missing, the next one is " + entry.getIndex());
+                    "Raft log entry " + (appliedIndex + 1) + " is missing; the next stored entry is " + entry.getIndex());
         }
         term = Math.max(term, entry.getTerm());
         index = Math.max(index, entry.getIndex());
@@ -101,7 +104,7 @@ final class StoredLogReader {
         }
     }
 
-    /** Nobody follows a log that is only read; what breaks it ends the reading. */
+    /** Ignores state changes, because an offline read has no subscribers, and aborts the read if the replica fails. */
     private static final class Nobody implements LogEvents {
         @Override
         public void changed() {}

@@ -16,10 +16,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Asks Ratis away from the caller's thread, and answers in time whatever Ratis does.
+ * Submits requests to Ratis on a separate thread, and completes each request by its deadline even if Ratis hangs.
  *
- * <p>Two threads: {@code log-proposer} submits, in the order of the calls, and may be held up by a slow disk; {@code
- * log-outcomes} keeps the deadlines and completes the answers, so that what a caller attaches never runs on a thread of Ratis.
+ * <p>The {@code log-proposer} thread submits the requests in call order and may be blocked by a slow disk. The
+ * {@code log-outcomes} thread enforces the deadlines and completes the futures, so that a caller's callbacks never run
+ * on a Ratis thread.
  */
 final class Submissions implements AutoCloseable {
     private static final int MAX_WAITING = 1000;
@@ -27,21 +28,24 @@ final class Submissions implements AutoCloseable {
     private final ThreadPoolExecutor proposer = new ThreadPoolExecutor(
             1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), daemon("log-proposer"));
     private final ScheduledThreadPoolExecutor outcomes = new ScheduledThreadPoolExecutor(1, daemon("log-outcomes"));
-    /** For each open answer what gives it up. */
+    /** Contains one action for each pending request, which abandons that request. */
     private final Set<Runnable> open = ConcurrentHashMap.newKeySet();
 
     Submissions() {
         outcomes.setRemoveOnCancelPolicy(true);
     }
 
-    /** Where answers are to be completed. */
+    /** Returns the executor on which the futures must be completed. */
     Executor outcomes() {
         return outcomes;
     }
 
     /**
-     * @param unanswered the answer when there is none: what to say, given the reason
-     * @param submission gets the answer to complete; skipped when the deadline has passed before its turn
+     * Queues a request, and returns a future that completes by the deadline.
+     *
+     * @param unanswered builds the result for a request that gets no response, given the reason
+     * @param submission submits the request and completes the given future; it is skipped if the deadline passes while
+     *     it is queued
      */
     <T> CompletableFuture<T> ask(
             Duration deadline, Function<String, T> unanswered, Consumer<CompletableFuture<T>> submission) {
@@ -49,18 +53,18 @@ final class Submissions implements AutoCloseable {
         Future<?> timeout;
         try {
             timeout = outcomes.schedule(
-                    () -> answer.complete(unanswered.apply("no outcome within " + deadline.toMillis() + " ms")),
+                    () -> answer.complete(unanswered.apply("no response from the Raft log within " + deadline.toMillis() + " ms")),
                     deadline.toNanos(),
                     TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            return CompletableFuture.completedFuture(unanswered.apply("the log is closed"));
+            return CompletableFuture.completedFuture(unanswered.apply("the Raft log is closed"));
         }
-        Runnable abandon = () -> answer.complete(unanswered.apply("the log was closed meanwhile"));
+        Runnable abandon = () -> answer.complete(unanswered.apply("the Raft log was closed while the request was pending"));
         open.add(abandon);
         try {
             proposer.execute(() -> submit(answer, unanswered, submission));
         } catch (RejectedExecutionException e) {
-            answer.complete(unanswered.apply("the log is closed, or " + MAX_WAITING + " submissions are waiting"));
+            answer.complete(unanswered.apply("the Raft log is closed, or " + MAX_WAITING + " requests are already waiting"));
         }
         return answer.whenComplete((value, failure) -> {
             timeout.cancel(false);
@@ -68,7 +72,7 @@ final class Submissions implements AutoCloseable {
         });
     }
 
-    /** Every open answer is given before this returns. */
+    /** Stops both threads. Every pending future is completed before this method returns. */
     @Override
     public void close() {
         proposer.shutdownNow();

@@ -23,10 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the voters of the Raft group those who are recorded as members: one leaves or joins at a time, and the leader sees to it.
+ * Reconciles the voters of the Raft group with the recorded cluster members. The leader adds or removes one voter at a
+ * time.
  *
- * <p>A new one is taken in as soon as it listens, and not asked for before: Ratis waits half a minute for one that does not come, and
- * moves its leadership to nobody meanwhile.
+ * <p>A new member is added only once it listens on its Raft port. Ratis would otherwise wait half a minute for it, and
+ * could not transfer leadership during that time.
  */
 final class VoterChanges {
     private static final Logger LOG = LoggerFactory.getLogger(VoterChanges.class);
@@ -35,7 +36,10 @@ final class VoterChanges {
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(3);
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final Duration HAND_OVER = Duration.ofSeconds(3);
-    /** Longer than {@link ServerProperties} gives a new voter to catch up. */
+    /**
+     * The timeout for a change of the voters. It is longer than the time that {@link ServerProperties} gives a new
+     * voter to catch up.
+     */
     private static final Duration DEADLINE = Duration.ofSeconds(40);
 
     private final RaftNode node;
@@ -47,9 +51,11 @@ final class VoterChanges {
     }
 
     /**
-     * Returns at once and never throws: what there is to do is done on the thread {@code log-voters}. For one thread.
+     * Starts a change on the {@code log-voters} thread if the voters differ from the members. This method returns
+     * immediately and never throws. Only one thread may call it.
      *
-     * @param applied read once this node is known to lead, and to have applied all that was committed before
+     * @param applied supplies the state; it is read only after this node is known to be the leader and to have applied
+     *     all earlier committed entries
      */
     void poll(long nanos, Supplier<AppliedState> applied) {
         if (nanos - lastNanos < INTERVAL.toNanos() || isUnderWay.get()) {
@@ -86,7 +92,7 @@ final class VoterChanges {
                 remove(leaving.get(), voters);
                 return;
             }
-            // One that listens and never catches up must not keep the others out.
+            // Use a random order, so that a member that listens but never catches up cannot block the others.
             Collections.shuffle(members);
             for (RaftPeer member : members) {
                 if (!voters.contains(member) && listens(member)) {
@@ -100,7 +106,7 @@ final class VoterChanges {
             LOG.atWarn()
                     .addKeyValue("voters", voters)
                     .addKeyValue("members", recorded.members().keySet())
-                    .log("the voters are not the members yet, and are changed again: {}", e.toString());
+                    .log("could not update the Raft voters to match the cluster members, will retry: {}", e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -109,25 +115,29 @@ final class VoterChanges {
     }
 
     /**
-     * A leader that has to leave has somebody else lead first, who then removes it. Nobody is removed while those that stay are not a majority
-     * by themselves: the change could never be committed, nor anything after it.
+     * Removes a voter. If that voter is this leader, it transfers leadership, and the next leader removes it. No voter
+     * is removed unless a majority of the remaining voters responds, because neither the change nor any later entry
+     * could be committed.
      */
     private void remove(RaftPeer leaving, List<RaftPeer> voters)
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
         List<RaftPeer> others =
                 voters.stream().filter(voter -> !voter.equals(leaving)).toList();
         if (!majorityAnswers(others)) {
-            throw new IOException("too few of " + others + " answer to go on without " + leaving);
+            throw new IOException("too few of the remaining voters " + others + " respond to continue without " + leaving);
         }
         if (node.isSelf(leaving)) {
-            LOG.atInfo().log("this node is no member any more: another one has to lead");
+            LOG.atInfo().log("this node is no longer a cluster member, transferring Raft leadership");
             handOver(others);
             return;
         }
         set(voters, others);
     }
 
-    /** To what is sent from now on: one that has died since its last answer would count otherwise. */
+    /**
+     * Returns true if a majority of the given voters responds after this call has started. Earlier responses are
+     * ignored, because a voter may have failed since.
+     */
     private boolean majorityAnswers(List<RaftPeer> others) throws InterruptedException {
         long begun = System.nanoTime();
         Duration since;
@@ -141,7 +151,7 @@ final class VoterChanges {
         return false;
     }
 
-    /** To a named one: who only steps down may well be elected again. */
+    /** Transfers leadership to a specific voter. A leader that merely steps down could be elected again. */
     private void handOver(List<RaftPeer> others)
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
         for (RaftPeer next : others) {

@@ -12,28 +12,30 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Judges commands against the state that they meet. Pure, so every replica that applies the same commands has the same state.
+ * Validates commands against the current state and applies them. The class is deterministic and has no side effects, so
+ * all replicas that apply the same commands have the same state.
  *
- * <p>Every command but {@link ClusterCommand.FoundCluster}, {@link ClusterCommand.RecoverCluster} and {@link ClusterCommand.Observe}
- * needs a founded cluster (NOT_FOUNDED). The other guards stand with the transitions: {@link FoundingTransitions}, {@link
- * RecoveryTransitions}, {@link GrantTransitions}, {@link LeaseTransitions}, {@link DoubtTransitions}, {@link PromotionTransitions}, {@link SyncTransitions},
- * {@link SwitchoverTransitions}, {@link PauseTransitions}, {@link DecisionTransitions}, {@link MemberTransitions}, {@link
- * SettingsTransitions}, {@link FormatTransitions}, {@link ReplacementTransitions}, {@link ReleaseTransitions}. While a cluster ends, most are refused (RELEASED).
+ * <p>Every command except {@link ClusterCommand.FoundCluster}, {@link ClusterCommand.RecoverCluster} and
+ * {@link ClusterCommand.Observe} requires that the cluster has been created (NOT_FOUNDED). The other preconditions are
+ * documented with the transitions: {@link FoundingTransitions}, {@link RecoveryTransitions}, {@link GrantTransitions},
+ * {@link LeaseTransitions}, {@link DoubtTransitions}, {@link PromotionTransitions}, {@link SyncTransitions},
+ * {@link SwitchoverTransitions}, {@link PauseTransitions}, {@link DecisionTransitions}, {@link MemberTransitions},
+ * {@link SettingsTransitions}, {@link FormatTransitions}, {@link ReplacementTransitions}, {@link ReleaseTransitions}.
+ * Once a detach has started, most commands are rejected (RELEASED).
  */
 public final class ClusterStateMachine {
     private ClusterStateMachine() {}
 
     /**
-     * Never throws. A result for which {@link Transition#breaksInvariant} holds is a fault of this program: its caller must stop
-     * applying, and its node must fence.
+     * Applies a command to the state. This method never throws. A result for which {@link Transition#breaksInvariant}
+     * returns true indicates a bug: the caller must stop applying commands, and the node must fence PostgreSQL.
      */
     public static Transition apply(ClusterState state, ClusterCommand command) {
         if (command.formatVersion() > state.formatVersion()) {
             return Transition.rejected(
                     state,
                     Code.NOT_UNDERSTOOD,
-                    "it needs format " + command.formatVersion() + ", and the cluster uses " + state.formatVersion()
-                            + " until every member knows a later one");
+                    "the command requires format version " + command.formatVersion() + ", but the cluster uses version " + state.formatVersion() + " until every member supports a later one");
         }
         Optional<Rejection> end = ReleaseTransitions.isOver(state, command);
         if (end.isPresent()) {
@@ -44,8 +46,8 @@ public final class ClusterStateMachine {
             List<String> violations = Invariants.violations(state, transition.state());
             return violations.isEmpty() ? transition : Transition.broken(state, violations);
         } catch (RuntimeException e) {
-            // Thrown on, it would end the Raft server's thread, and nobody would fence.
-            return Transition.broken(state, List.of("applying " + command + " failed: " + e));
+            // Rethrowing the exception would kill the Raft server's thread, and PostgreSQL would not be fenced.
+            return Transition.broken(state, List.of("could not apply " + command + ": " + e));
         }
     }
 
@@ -196,7 +198,7 @@ public final class ClusterStateMachine {
         }
 
         private Transition notFounded() {
-            return Transition.rejected(state, Code.NOT_FOUNDED, "the cluster has not been founded");
+            return Transition.rejected(state, Code.NOT_FOUNDED, "the cluster has not been created yet");
         }
     }
 }

@@ -19,19 +19,23 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Eager failover: an election while the lease is held. The promises make its grant safe, not time: once as many standbys as are recorded receive
- * nothing more, the holder finds too few to confirm a commit.
+ * Applies the commands of eager failover, which holds an election while the lease is still held. The grant is safe
+ * because of the promises, not because time has passed: once the recorded number of standbys have stopped receiving
+ * WAL, the old holder has too few standbys left to confirm a commit.
  */
 final class DoubtTransitions {
     private DoubtTransitions() {}
 
-    /** Guard: nothing has been granted (STALE_EPOCH). Effect: the setting is on. Again it applies without change. */
+    /**
+     * Enables eager failover. The command is rejected if a lease has already been granted (STALE_EPOCH). Repeating the
+     * command changes nothing.
+     */
     static Transition use(ClusterState state) {
         if (!state.settings().eagerFailover() && !state.lastEpoch().equals(Epoch.NONE)) {
             return Transition.rejected(
                     state,
                     Code.STALE_EPOCH,
-                    "eager failover is chosen before the first grant; the last epoch is " + state.lastEpoch());
+                    "eager failover can be enabled only before the first lease grant; the last epoch is " + state.lastEpoch());
         }
         return Transition.applied(state.change()
                 .settings(state.settings().withEagerFailover(true))
@@ -39,15 +43,16 @@ final class DoubtTransitions {
     }
 
     /**
-     * Guard: there is a lease (NO_LEASE) of this epoch (STALE_EPOCH), with no renewal after those that were seen (RENEWED_MEANWHILE); the setting is
-     * on, and there is no {@linkplain ClusterState#obstacleToDoubt obstacle} (NOT_TO_BE_DOUBTED). Effect: it is doubted.
+     * Marks the lease holder as suspected. This requires a lease (NO_LEASE) of the given epoch (STALE_EPOCH) that has
+     * not been renewed since the proposer saw it (RENEWED_MEANWHILE). Eager failover must be enabled, and there must be
+     * no {@linkplain ClusterState#obstacleToDoubt obstacle} (NOT_TO_BE_DOUBTED).
      */
     static Transition doubt(ClusterState state, DoubtLease command) {
         Optional<Rejection> refusal = LeaseTransitions.isOfEpoch(state, command.epoch())
                 .or(() -> LeaseTransitions.wasNotRenewedSince(state, command.renewalsSeen()))
                 .or(() -> (state.settings().eagerFailover()
                                 ? state.obstacleToDoubt()
-                                : Optional.of("eager failover is off"))
+                                : Optional.of("eager failover is disabled"))
                         .map(why -> new Rejection(Code.NOT_TO_BE_DOUBTED, why)));
         return refusal.map(reason -> Guards.refused(state, reason))
                 .orElseGet(() -> Transition.applied(
@@ -55,16 +60,17 @@ final class DoubtTransitions {
     }
 
     /**
-     * Of a doubted lease. Guard: the evidence is promises (LEASE_IS_HELD), all of this very doubt (RENEWED_MEANWHILE), none of them the holder's,
-     * whose server may start again (EVIDENCE_DOES_NOT_FIT); they satisfy the record as it is now (TOO_FEW_PROMISES); and all that a grant in a
-     * vacancy needs. Effect: that of an expiry and that of the grant.
+     * Expires a suspected lease and grants the next one in a single step. The evidence must consist of promises
+     * (LEASE_IS_HELD) that were all made during the current suspicion (RENEWED_MEANWHILE). None of them may come from
+     * the holder, whose server may start again (EVIDENCE_DOES_NOT_FIT). The promises must satisfy the current
+     * synchronous replication record (TOO_FEW_PROMISES), and all preconditions of a normal grant apply.
      */
     static Transition grant(ClusterState state, GrantLease command) {
         Lease lease = state.lease().orElseThrow();
         List<Promise> promises = command.evidence().promises();
         Optional<Rejection> refusal = command.evidence() instanceof Evidence.Promises
                 ? areOfDoubt(lease, promises).or(() -> areEnough(state, promises))
-                : Guards.refuse(Code.LEASE_IS_HELD, "only promises end the doubted lease of " + lease.holder());
+                : Guards.refuse(Code.LEASE_IS_HELD, "the suspected lease of " + lease.holder() + " can be ended early only by an election with promises");
         if (refusal.isPresent()) {
             return Guards.refused(state, refusal.get());
         }
@@ -82,12 +88,12 @@ final class DoubtTransitions {
             if (promise.node().equals(lease.holder())) {
                 return Guards.refuse(
                         Code.EVIDENCE_DOES_NOT_FIT,
-                        lease.holder() + " holds the lease: its promise counts for nothing");
+                        "the promise of " + lease.holder() + " does not count, because that node holds the lease");
             }
             if (!promise.renewals().equals(Optional.of(lease.renewals()))) {
                 return Guards.refuse(
                         Code.RENEWED_MEANWHILE,
-                        promise.node() + " has not promised in this doubt, after " + lease.renewals() + " renewals");
+                        "the promise of " + promise.node() + " was not made during the current suspicion (renewal count " + lease.renewals() + ")");
             }
         }
         return Optional.empty();
@@ -99,6 +105,6 @@ final class DoubtTransitions {
         return state.established().filter(record -> record.isSatisfiedBy(lives)).isPresent()
                 ? Optional.empty()
                 : Guards.refuse(
-                        Code.TOO_FEW_PROMISES, "the holder could still acknowledge writes without " + lives.keySet());
+                        Code.TOO_FEW_PROMISES, "the lease holder could still acknowledge writes without the promising standbys " + lives.keySet());
     }
 }

@@ -6,25 +6,29 @@ import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
 import java.util.List;
 
-/** Which commands the cluster uses. Whether every member knows them is asked before. */
+/**
+ * Applies the command that changes the cluster's format version. The proposer checks beforehand that every member
+ * supports the version.
+ */
 final class FormatTransitions {
     private FormatTransitions() {}
 
     /**
-     * Guard: it is no earlier one than the present (RECORDED_MEANWHILE). Effect: commands of this format are judged by what they say.
+     * Switches the cluster to the given format version, so that the commands of that version are accepted. The version
+     * must not be earlier than the current one (RECORDED_MEANWHILE).
      *
-     * <p>A program that does not know the format would refuse what the others apply from now on, so it stops applying.
+     * <p>An agent that does not support the version would reject commands that the others apply, so it stops applying
+     * commands altogether.
      */
     static Transition use(ClusterState state, UseFormat command) {
         if (command.version() > ClusterState.FORMAT_VERSION) {
             return Transition.broken(
                     state,
-                    List.of("the cluster goes on in format " + command.version() + ", and this agent knows 1 to "
-                            + ClusterState.FORMAT_VERSION + ": it has to be replaced by a newer one"));
+                    List.of("the cluster has switched to format version " + command.version() + ", but this agent supports only 1 to " + ClusterState.FORMAT_VERSION + ": upgrade the agent"));
         }
         if (command.version() < state.formatVersion()) {
             return Transition.rejected(
-                    state, Code.RECORDED_MEANWHILE, "the cluster uses format " + state.formatVersion() + " already");
+                    state, Code.RECORDED_MEANWHILE, "the cluster already uses format version " + state.formatVersion());
         }
         return Transition.applied(
                 state.change().formatVersion(command.version()).build());

@@ -9,18 +9,22 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import java.util.Optional;
 
-/** How a cluster begins: its topology, and which database system it is. Both are set once. */
+/**
+ * Applies the bootstrap commands, which set the cluster's initial members and its system identifier. Each is set only
+ * once.
+ */
 final class FoundingTransitions {
     private FoundingTransitions() {}
 
     /**
-     * Guard: not founded (ALREADY_FOUNDED, also for the same content); a name, members with different names, at least one of them
-     * with a PostgreSQL (TOPOLOGY_NOT_VALID). Effect: cluster, members and settings are set.
+     * Creates the cluster with its name, members and settings. The cluster must not exist yet (ALREADY_FOUNDED, even
+     * for an identical command). It needs a name and members with unique names, at least one of which runs PostgreSQL
+     * (TOPOLOGY_NOT_VALID).
      */
     static Transition found(ClusterState state, FoundCluster command) {
         if (state.isFounded()) {
             return Transition.rejected(
-                    state, Code.ALREADY_FOUNDED, "the cluster has been founded as '" + state.cluster() + "'");
+                    state, Code.ALREADY_FOUNDED, "the cluster has already been created with the name \"" + state.cluster() + "\"");
         }
         if (command.cluster().isBlank()) {
             return Transition.rejected(state, Code.TOPOLOGY_NOT_VALID, "the cluster has no name");
@@ -28,10 +32,10 @@ final class FoundingTransitions {
         long names = command.members().stream().map(Member::id).distinct().count();
         if (names < command.members().size()) {
             return Transition.rejected(
-                    state, Code.TOPOLOGY_NOT_VALID, "a member's name stands twice in " + command.members());
+                    state, Code.TOPOLOGY_NOT_VALID, "a member name appears more than once in " + command.members());
         }
         if (command.members().stream().noneMatch(Member::isData)) {
-            return Transition.rejected(state, Code.TOPOLOGY_NOT_VALID, "no member has a PostgreSQL");
+            return Transition.rejected(state, Code.TOPOLOGY_NOT_VALID, "no member runs PostgreSQL");
         }
         return Transition.applied(state.change()
                 .cluster(command.cluster())
@@ -41,8 +45,8 @@ final class FoundingTransitions {
     }
 
     /**
-     * Guard: the node holds the lease in this epoch; nothing is recorded (SYSTEM_IDENTIFIER_DIFFERS). The same again applies
-     * without change. Effect: the system identifier is set.
+     * Records the cluster's system identifier. The node must hold the lease in this epoch, and no different identifier
+     * may be recorded (SYSTEM_IDENTIFIER_DIFFERS). Repeating the command changes nothing.
      */
     static Transition recordSystemIdentifier(ClusterState state, RecordSystemIdentifier command) {
         Optional<Rejection> notHolder = Guards.holdsLease(state, command.holder(), command.epoch());
@@ -61,7 +65,6 @@ final class FoundingTransitions {
         return Transition.rejected(
                 state,
                 Code.SYSTEM_IDENTIFIER_DIFFERS,
-                "the cluster's system identifier is " + Long.toUnsignedString(recorded) + ", that of "
-                        + command.holder() + " is " + Long.toUnsignedString(command.systemIdentifier()));
+                "the cluster's system identifier is " + Long.toUnsignedString(recorded) + ", but " + command.holder() + " has " + Long.toUnsignedString(command.systemIdentifier()));
     }
 }

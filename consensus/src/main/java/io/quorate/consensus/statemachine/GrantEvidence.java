@@ -20,10 +20,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Judges the evidence of a grant, for a grantee that is a data member of a cluster without a lease. */
+/**
+ * Validates the evidence for a lease grant. The caller has already checked that the grantee is a data member and that
+ * no node holds the lease.
+ */
 public record GrantEvidence(ClusterState state, NodeId grantee) implements Evidence.Handler<GrantEvidence.Verdict> {
 
-    /** Why the evidence does not hold; or, when it does, what the grantee is known to lack. */
+    /**
+     * The result of the validation: either the reason for rejecting the evidence, or the amount of WAL that the grantee
+     * is known to lack.
+     */
     record Verdict(long possibleLossBytes, Optional<Rejection> refusal) {
         static Verdict holds(long possibleLossBytes) {
             return new Verdict(possibleLossBytes, Optional.empty());
@@ -35,46 +41,52 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
     }
 
     /**
-     * Guard (EVIDENCE_DOES_NOT_FIT): the system identifier is not known. Once a timeline has been reserved, the last holder may have
-     * written to its database before it recorded the identifier: then only that node is first.
+     * Validates a grant to the first primary, which requires that no system identifier is recorded
+     * (EVIDENCE_DOES_NOT_FIT). Once a timeline has been reserved, the last holder may have written to its database
+     * before recording the identifier, so only that node can be the first primary.
      */
     @Override
     public Verdict firstPrimary(Evidence.FirstPrimary evidence) {
         if (state.systemIdentifier().isPresent()) {
             return Verdict.refuse(
-                    Code.EVIDENCE_DOES_NOT_FIT, "there has been a primary: the cluster's system identifier is known");
+                    Code.EVIDENCE_DOES_NOT_FIT, "the cluster has already had a primary: its system identifier is recorded");
         }
         boolean wasLast =
                 state.vacancy().map(Vacancy::lastHolder).filter(grantee::equals).isPresent();
         if (state.lastTimeline().isPresent() && !wasLast) {
             return Verdict.refuse(
-                    Code.EVIDENCE_DOES_NOT_FIT, "another node than " + grantee + " may have been primary already");
+                    Code.EVIDENCE_DOES_NOT_FIT, "a node other than " + grantee + " may already have been primary");
         }
         return Verdict.holds(0);
     }
 
     /**
-     * Guard: the system identifier is known, the grantee may be chosen (priority above 0, or it held the lease last and may be the only one that has everything; not in
-     * maintenance), and the promises are those of different
-     * data members, the grantee's among them (EVIDENCE_DOES_NOT_FIT). The grantee is behind none of them, nor behind the final
-     * position of the last primary (BEHIND_EVIDENCE). Without such an end, as many promises as are recorded hold every acknowledged
-     * write (TOO_FEW_PROMISES, {@link Promises#holdEverything}); with {@link Durability#ASYNC} the grantee lacks no more than {@code maxLagOnFailoverBytes} of what the
-     * last primary is known to have written (BEHIND_EVIDENCE).
+     * Validates a grant that is based on an election.
+     *
+     * <p>The system identifier must be recorded. The grantee must not be in maintenance mode, and must have a priority
+     * above 0 unless it was the last holder, which may be the only node with all writes. The promises must come from
+     * distinct data members, including the grantee (EVIDENCE_DOES_NOT_FIT).
+     *
+     * <p>The grantee must not be behind any promising node or the final WAL position of the last primary
+     * (BEHIND_EVIDENCE). If there is no final position, the promises must cover every acknowledged write
+     * (TOO_FEW_PROMISES, {@link Promises#holdEverything}). With {@link Durability#ASYNC}, the grantee must instead lack
+     * at most {@code maxLagOnFailoverBytes} of the WAL that the last primary is known to have written
+     * (BEHIND_EVIDENCE).
      */
     @Override
     public Verdict promises(Evidence.Promises evidence) {
         if (state.systemIdentifier().isEmpty()) {
             return Verdict.refuse(
                     Code.EVIDENCE_DOES_NOT_FIT,
-                    "there has been no primary: the cluster's system identifier is not known");
+                    "the cluster has not had a primary yet: its system identifier is not recorded");
         }
         boolean wasLast =
                 state.vacancy().map(Vacancy::lastHolder).filter(grantee::equals).isPresent();
         if (Objects.requireNonNull(state.members().get(grantee)).priority() == 0 && !wasLast) {
-            return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, grantee + " has priority 0 and is never chosen");
+            return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, grantee + " has priority 0 and cannot be elected");
         }
         if (state.isInMaintenance(grantee)) {
-            return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, grantee + " is in maintenance");
+            return Verdict.refuse(Code.EVIDENCE_DOES_NOT_FIT, grantee + " is in maintenance mode");
         }
         Optional<String> misfit = misfit(evidence.promises());
         if (misfit.isPresent()) {
@@ -103,7 +115,10 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         };
     }
 
-    /** Whoever reaches the last one of so many holds every acknowledged write; what else the last primary wrote, nobody was told of. */
+    /**
+     * Checks the promises against the synchronous replication record. With enough promises, the most advanced promising
+     * node has every acknowledged write. Any other WAL of the last primary was never acknowledged to a client.
+     */
     private Verdict againstRecord(List<Promise> promises) {
         Set<NodeId> promised = new TreeSet<>();
         promises.forEach(promise -> promised.add(promise.node()));
@@ -114,20 +129,20 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                     ? Verdict.holds(0)
                     : Verdict.refuse(
                             Code.TOO_FEW_PROMISES,
-                            "no epoch is established yet: the promise of " + last.get() + " is needed");
+                            "no epoch has been established yet, so the election needs the promise of " + last.get());
         }
         SyncReplication recorded = state.sync().get();
         return Promises.holdEverything(state, promises)
                 ? Verdict.holds(0)
                 : Verdict.refuse(
                         Code.TOO_FEW_PROMISES,
-                        "promises of " + promised + ": needed are " + recorded.promises() + " of "
-                                + recorded.members() + ", or that of " + recorded.holder() + " as "
-                                + recorded.incarnation()
-                                + ", or that of the last holder in the life that it was chosen in");
+                        "the promises of " + promised + " are not enough: the election needs promises from " + recorded.promises() + " of " + recorded.members() + ", or from " + recorded.holder() + " with incarnation " + recorded.incarnation() + ", or from the last lease holder with the incarnation that it was elected with");
     }
 
-    /** After a recovery of the quorum the best of all that is left is the most that can be had, whatever the durability. */
+    /**
+     * Requires a promise from every survivor. After a quorum recovery, the most advanced survivor is the best available
+     * choice in any durability mode.
+     */
     private Verdict againstAll(List<Promise> promises, WalPosition own) {
         Set<NodeId> missing = state.survivors();
         promises.forEach(promise -> missing.remove(promise.node()));
@@ -135,13 +150,13 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                 ? Verdict.holds(lackedOfLastPrimary(own))
                 : Verdict.refuse(
                         Code.TOO_FEW_PROMISES,
-                        "whose promises count was lost with the quorum: all are needed, missing are " + missing);
+                        "after a quorum recovery, the election needs the promises of all surviving nodes; missing: " + missing);
     }
 
     private Verdict againstFinalEnd(WalPosition own, WalPosition end) {
         return state.walHistory().compare(own, end) < 0
                 ? Verdict.refuse(
-                        Code.BEHIND_EVIDENCE, grantee + " at " + own + " is behind the last primary's end at " + end)
+                        Code.BEHIND_EVIDENCE, grantee + " at " + own + " is behind the last primary's final WAL position " + end)
                 : Verdict.holds(0);
     }
 
@@ -151,18 +166,16 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         if (lacks.isEmpty() || lacks.get() > allowed) {
             return Verdict.refuse(
                     Code.BEHIND_EVIDENCE,
-                    grantee + " at " + own + " lacks "
-                            + lacks.map(bytes -> bytes + " bytes").orElse("a part that nobody knows the size of")
-                            + " of the last primary's WAL, which ended at or after " + end
-                            + "; max_lag_on_failover allows " + allowed);
+                    grantee + " at " + own + " lacks " + lacks.map(bytes -> bytes + " bytes").orElse("an unknown amount") + " of the last primary's WAL, which ended at or after " + end + "; max_lag_on_failover is " + allowed + " bytes");
         }
         return Verdict.holds(lacks.get());
     }
 
     /**
-     * Guard (EVIDENCE_DOES_NOT_FIT): the pending switchover has this id, is a failover, and names the grantee; the promises are those
-     * of different data members, the grantee's among them. After a recovery of the quorum, a survivor that held the lease before has
-     * promised, too (TOO_FEW_PROMISES): no expiry has seen to its end. The grantee may be behind: what it is known to lack is recorded.
+     * Validates a grant for a manual failover. A failover with this ID to the grantee must be pending, and the promises
+     * must come from distinct data members, including the grantee (EVIDENCE_DOES_NOT_FIT). After a quorum recovery, a
+     * survivor that held the lease must also have promised, because its lease never expired (TOO_FEW_PROMISES). The
+     * grantee may be behind other nodes; the WAL that it is known to lack is recorded.
      */
     @Override
     public Verdict operatorChoice(Evidence.OperatorChoice evidence) {
@@ -173,7 +186,7 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         if (named.isEmpty()) {
             return Verdict.refuse(
                     Code.EVIDENCE_DOES_NOT_FIT,
-                    "no failover with id " + evidence.switchoverId() + " to " + grantee + " is pending");
+                    "no failover with ID " + evidence.switchoverId() + " to " + grantee + " is pending");
         }
         Optional<String> misfit = misfit(evidence.promises());
         if (misfit.isPresent()) {
@@ -185,8 +198,7 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
         if (unfenced.isPresent()) {
             return Verdict.refuse(
                     Code.TOO_FEW_PROMISES,
-                    unfenced.get() + " held the lease when the quorum was lost, and nobody has waited for its end:"
-                            + " it has to promise first");
+                    unfenced.get() + " held the lease when the quorum was lost, and that lease never expired: the failover needs the promise of that node first");
         }
         WalPosition own = ownPosition(evidence.promises());
         long loss = lackedOfLastPrimary(own);
@@ -211,14 +223,13 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                 return Optional.of(notData.get().detail());
             }
             if (!reported.epoch().equals(state.lastEpoch().next())) {
-                return Optional.of(reported.node() + " promised epoch " + reported.epoch() + ", not "
-                        + state.lastEpoch().next());
+                return Optional.of("the promise of " + reported.node() + " is for epoch " + reported.epoch() + ", not " + state.lastEpoch().next());
             }
             if (reported.renewals().isPresent()) {
-                return Optional.of(reported.node() + " promised in a doubt, which is over");
+                return Optional.of("the promise of " + reported.node() + " was made during a suspicion of the lease holder that has since ended");
             }
             if (!seen.add(reported.node())) {
-                return Optional.of("the promise of " + reported.node() + " stands twice");
+                return Optional.of("the promise of " + reported.node() + " appears more than once");
             }
         }
         return seen.contains(grantee) ? Optional.empty() : Optional.of("the promise of " + grantee + " is missing");
@@ -239,7 +250,10 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
                 .orElse(0L);
     }
 
-    /** What the grantee is known to lack, as a lower bound: for a choice that is not ours to refuse. */
+    /**
+     * Returns a lower bound for the amount of WAL that the grantee lacks. It is used where the grant is accepted
+     * regardless of the loss.
+     */
     private long lackedAtLeast(WalPosition own, WalPosition end) {
         return state.walHistory()
                 .lackedBytes(own, end)

@@ -15,14 +15,15 @@ import io.quorate.consensus.model.NodeId;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Who gets the lease of the next epoch. */
+/** Applies the command that grants the lease of the next epoch. */
 final class GrantTransitions {
     private GrantTransitions() {}
 
     /**
-     * Guard: no lease (LEASE_IS_HELD), the epoch is the next one (STALE_EPOCH), the grantee is a member with a PostgreSQL
-     * (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER), automatic actions are on (PAUSED), and the evidence holds ({@link GrantEvidence}).
-     * Effect: a lease with no renewal, the vacancy is over, and so is the grantee's maintenance. A doubted lease: {@link DoubtTransitions#grant}.
+     * Grants a new lease with no renewals, and takes the grantee out of maintenance mode. No node may hold the lease
+     * (LEASE_IS_HELD), the epoch must be the next one (STALE_EPOCH), the grantee must be a data member (UNKNOWN_MEMBER,
+     * NOT_A_DATA_MEMBER), the cluster must not be paused (PAUSED), and the evidence must be valid
+     * ({@link GrantEvidence}). If the lease holder is suspected, {@link DoubtTransitions#grant} applies instead.
      */
     static Transition grant(ClusterState state, GrantLease command) {
         if (state.doubtedAt().isPresent()) {

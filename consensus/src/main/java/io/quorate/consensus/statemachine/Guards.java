@@ -10,44 +10,50 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
-/** Guards that several commands share; each gives the reason to refuse, or nothing. */
+/**
+ * Checks the preconditions that several commands share. Each check returns the reason for rejecting the command, or
+ * empty if the precondition holds.
+ */
 final class Guards {
     private Guards() {}
 
-    /** Guard: there is a lease (NO_LEASE), this node holds it (NOT_THE_HOLDER), and in this epoch (STALE_EPOCH). */
+    /**
+     * Checks that there is a lease (NO_LEASE), that the node holds it (NOT_THE_HOLDER), and that it has the given epoch
+     * (STALE_EPOCH).
+     */
     static Optional<Rejection> holdsLease(ClusterState state, NodeId node, Epoch epoch) {
         if (state.lease().isEmpty()) {
-            return refuse(Code.NO_LEASE, "nobody holds the lease; the last epoch was " + state.lastEpoch());
+            return refuse(Code.NO_LEASE, "no node holds the lease; the last epoch was " + state.lastEpoch());
         }
         Lease lease = state.lease().get();
         if (!lease.holder().equals(node)) {
             return refuse(Code.NOT_THE_HOLDER, lease.holder() + " holds the lease, not " + node);
         }
         if (!lease.epoch().equals(epoch)) {
-            return refuse(Code.STALE_EPOCH, "the lease is that of epoch " + lease.epoch() + ", not of " + epoch);
+            return refuse(Code.STALE_EPOCH, "the current lease has epoch " + lease.epoch() + ", not " + epoch);
         }
         return Optional.empty();
     }
 
-    /** Guard: the node is a member (UNKNOWN_MEMBER) and has a PostgreSQL (NOT_A_DATA_MEMBER). */
+    /** Checks that the node is a member (UNKNOWN_MEMBER) and runs PostgreSQL (NOT_A_DATA_MEMBER). */
     static Optional<Rejection> isDataMember(ClusterState state, NodeId node) {
         Member member = state.members().get(node);
         if (member == null) {
             return refuse(
                     Code.UNKNOWN_MEMBER,
-                    node + " is not a member; members are " + state.members().keySet());
+                    node + " is not a cluster member; the members are " + state.members().keySet());
         }
         return member.isData()
                 ? Optional.empty()
-                : refuse(Code.NOT_A_DATA_MEMBER, node + " is a witness and has no PostgreSQL");
+                : refuse(Code.NOT_A_DATA_MEMBER, node + " is a witness and does not run PostgreSQL");
     }
 
-    /** Guard: automatic actions are on (PAUSED); a resume that has not ended counts as paused. */
+    /** Checks that the cluster is not paused (PAUSED). A cluster that is still resuming counts as paused. */
     static Optional<Rejection> isRunning(ClusterState state) {
         return switch (state.pause().kind()) {
             case RUNNING -> Optional.empty();
             case PAUSED -> refuse(Code.PAUSED, "the cluster is paused");
-            case RESUMING -> refuse(Code.PAUSED, "the holder has not renewed since the cluster was resumed");
+            case RESUMING -> refuse(Code.PAUSED, "the lease holder has not renewed the lease since the cluster was resumed");
         };
     }
 

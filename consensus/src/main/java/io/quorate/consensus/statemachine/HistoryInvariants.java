@@ -4,13 +4,13 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Promotion;
 import java.util.List;
 
-/** What must hold of the recorded promotions after every command. */
+/** Checks the invariants of the promotion history after every command. */
 final class HistoryInvariants {
     private HistoryInvariants() {}
 
     static void check(ClusterState before, ClusterState after, Invariants.Violations found) {
         List<Promotion> history = after.history();
-        found.unless(history.size() <= ClusterState.MAX_HISTORY, "the history has " + history.size() + " entries");
+        found.unless(history.size() <= ClusterState.MAX_HISTORY, "the promotion history has too many entries: " + history.size());
         if (history.equals(before.history())) {
             return;
         }
@@ -27,29 +27,31 @@ final class HistoryInvariants {
         }
     }
 
-    /** Nothing but one more entry, at the cost of the oldest when it is full. */
+    /**
+     * Checks that exactly one entry was appended, and that the oldest entry was dropped only if the history was full.
+     */
     private static void checkAppended(List<Promotion> old, List<Promotion> now, Invariants.Violations found) {
         int dropped = old.size() + 1 - now.size();
         boolean fits = now.size() > 0
                 && (dropped == 0 || (dropped == 1 && old.size() == ClusterState.MAX_HISTORY))
                 && old.subList(dropped, old.size()).equals(now.subList(0, now.size() - 1));
-        found.unless(fits, "the history has been rewritten");
+        found.unless(fits, "existing entries of the promotion history were changed");
     }
 
     private static void checkOrder(Promotion earlier, Promotion later, Invariants.Violations found) {
         found.unless(
                 later.timeline().isAfter(earlier.timeline()),
-                "timeline " + later.timeline() + " follows " + earlier.timeline());
+                "timeline " + later.timeline() + " comes after timeline " + earlier.timeline() + " in the promotion history");
         found.unless(
                 later.timeline().isAfter(later.parentTimeline()),
-                "timeline " + later.timeline() + " is not younger than its parent");
+                "timeline " + later.timeline() + " is not newer than its parent timeline");
         if (later.epoch().equals(earlier.epoch())) {
             found.unless(
                     later.holder().equals(earlier.holder()),
-                    "epoch " + later.epoch() + " has promotions of " + earlier.holder() + " and " + later.holder());
+                    "epoch " + later.epoch() + " has promotions of both " + earlier.holder() + " and " + later.holder());
             found.unless(
                     later.number() == earlier.number() + 1,
-                    "promotions of epoch " + later.epoch() + " are not counted");
+                    "the promotions of epoch " + later.epoch() + " are not numbered consecutively");
         } else {
             found.unless(
                     later.epoch().compareTo(earlier.epoch()) > 0,
@@ -72,6 +74,6 @@ final class HistoryInvariants {
                                 && reserved.epoch().equals(last.epoch()))
                         .isPresent(),
                 "timeline " + last.timeline() + " was not reserved in epoch " + last.epoch());
-        found.unless(last.lostBytes() >= 0, "the lost bytes are " + last.lostBytes());
+        found.unless(last.lostBytes() >= 0, "the promotion has a negative number of lost bytes: " + last.lostBytes());
     }
 }

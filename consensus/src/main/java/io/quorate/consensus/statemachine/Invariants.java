@@ -17,17 +17,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What must hold after every command, whatever the guards let through. */
+/** Checks the invariants of the cluster state after every command, independently of the command's preconditions. */
 public final class Invariants {
     private Invariants() {}
 
-    /** Sentences that name what is broken; empty when all is well. Pure. */
+    /**
+     * Returns a description of each violated invariant, or an empty list if all invariants hold. This method has no
+     * side effects.
+     */
     public static List<String> violations(ClusterState before, ClusterState after) {
         Violations found = new Violations();
         checkFounding(before, after, found);
         found.unless(
                 after.formatVersion() >= before.formatVersion(),
-                "the format went from " + before.formatVersion() + " to " + after.formatVersion());
+                "the format version decreased from " + before.formatVersion() + " to " + after.formatVersion());
         if (!before.isFounded() && after.recovery() > 0) {
             checkVacancy(after, found);
             HistoryInvariants.checkAll(after.history(), found);
@@ -55,11 +58,11 @@ public final class Invariants {
             checkMembers(before, after, found);
         }
         if (after.isFounded()) {
-            found.unless(after.members().values().stream().anyMatch(Member::isData), "no member has a PostgreSQL");
+            found.unless(after.members().values().stream().anyMatch(Member::isData), "no member runs PostgreSQL");
         } else {
             found.unless(
                     after.lastEpoch().equals(ClusterState.EMPTY.lastEpoch()),
-                    "an epoch was granted before the cluster was founded");
+                    "a lease was granted before the cluster was created");
         }
         if (before.systemIdentifier().isPresent()) {
             found.unless(
@@ -68,7 +71,10 @@ public final class Invariants {
         }
     }
 
-    /** By the holder of the lease, in one step from the old database system to the new one. */
+    /**
+     * Returns true if the lease holder has recorded a database replacement that leads directly from the old system
+     * identifier to the new one.
+     */
     private static boolean isReplaced(ClusterState before, ClusterState after) {
         return !after.replacements().equals(before.replacements())
                 && after.lastReplacement()
@@ -80,7 +86,10 @@ public final class Invariants {
                         .isPresent();
     }
 
-    /** One joins, one leaves, or one takes another's place; whoever comes has a Raft identity that nobody ever had. */
+    /**
+     * Checks that at most one member was added, removed or replaced, and that a new member has a Raft incarnation that
+     * was never used before.
+     */
     private static void checkMembers(ClusterState before, ClusterState after, Violations found) {
         Map<NodeId, Integer> come = raftIdentities(after);
         come.entrySet().removeAll(raftIdentities(before).entrySet());
@@ -90,14 +99,14 @@ public final class Invariants {
         found.unless(
                 after.lastRaftIncarnation() == before.lastRaftIncarnation() + come.size()
                         && come.values().stream().allMatch(number -> number == after.lastRaftIncarnation()),
-                "a member has a Raft incarnation that is not its own");
+                "a member does not have a new, unique Raft incarnation");
         gone.keySet()
                 .forEach(node -> found.unless(
                         after.sync()
                                 .filter(sync -> sync.holder().equals(node)
                                         || sync.members().containsKey(node))
                                 .isEmpty(),
-                        "the promise of " + node + " counts, which has left"));
+                        "removed member " + node + " is still in the synchronous replication record"));
     }
 
     private static Map<NodeId, Integer> raftIdentities(ClusterState state) {
@@ -111,23 +120,22 @@ public final class Invariants {
         found.unless(
                 after.postgresSettings().equals(before.postgresSettings())
                         || after.postgresSettings().number() == last + 1,
-                "the settings went from version " + last + " to "
-                        + after.postgresSettings().number());
+                "the settings version changed from " + last + " to " + after.postgresSettings().number() + " instead of increasing by one");
     }
 
     private static void checkEpochs(ClusterState before, ClusterState after, Violations found) {
         boolean isSame = after.lastEpoch().equals(before.lastEpoch());
         boolean isNext = after.lastEpoch().equals(before.lastEpoch().next());
-        found.unless(isSame || isNext, "the epoch went from " + before.lastEpoch() + " to " + after.lastEpoch());
+        found.unless(isSame || isNext, "the epoch changed from " + before.lastEpoch() + " to " + after.lastEpoch() + " instead of increasing by one");
         if (isNext) {
             found.unless(
                     before.lease().isEmpty() || before.doubtedAt().isPresent(),
-                    "an epoch was granted over a live lease");
-            found.unless(before.pause().kind() == Kind.RUNNING, "an epoch was granted in a pause");
-            found.unless(after.lease().isPresent(), "an epoch was granted to nobody");
+                    "a lease was granted while the previous lease was still held");
+            found.unless(before.pause().kind() == Kind.RUNNING, "a lease was granted while the cluster was paused");
+            found.unless(after.lease().isPresent(), "a new epoch started without a lease holder");
         }
         if (isSame && before.lease().isEmpty()) {
-            found.unless(after.lease().isEmpty(), "an ended lease has come back");
+            found.unless(after.lease().isEmpty(), "a lease that had ended is held again");
         }
     }
 
@@ -137,15 +145,15 @@ public final class Invariants {
         }
         Lease lease = after.lease().get();
         Member holder = after.members().get(lease.holder());
-        found.unless(holder != null && holder.isData(), "the holder " + lease.holder() + " is not a data member");
+        found.unless(holder != null && holder.isData(), "the lease holder " + lease.holder() + " is not a data member");
         found.unless(
-                holder == null || !holder.isMaintenanceAsked(), "the holder " + lease.holder() + " is in maintenance");
+                holder == null || !holder.isMaintenanceAsked(), "the lease holder " + lease.holder() + " is in maintenance mode");
         found.unless(
                 lease.epoch().equals(after.lastEpoch()),
-                "the lease is of epoch " + lease.epoch() + ", the last epoch is " + after.lastEpoch());
-        found.unless(!lease.duration().isNegative() && !lease.duration().isZero(), "the lease has no duration");
-        found.unless(lease.renewals() >= 0, "the lease has " + lease.renewals() + " renewals");
-        found.unless(lease.possibleLossBytes() >= 0, "the possible loss is " + lease.possibleLossBytes() + " bytes");
+                "the lease has epoch " + lease.epoch() + ", but the last epoch is " + after.lastEpoch());
+        found.unless(!lease.duration().isNegative() && !lease.duration().isZero(), "the lease duration is not positive");
+        found.unless(lease.renewals() >= 0, "the lease has a negative renewal count: " + lease.renewals());
+        found.unless(lease.possibleLossBytes() >= 0, "the possible WAL loss is negative: " + lease.possibleLossBytes() + " bytes");
     }
 
     private static void checkSameLease(ClusterState before, ClusterState after, Violations found) {
@@ -159,10 +167,10 @@ public final class Invariants {
         }
         found.unless(
                 now.holder().equals(old.holder()),
-                "epoch " + now.epoch() + " has two holders, " + old.holder() + " and " + now.holder());
+                "epoch " + now.epoch() + " has two lease holders, " + old.holder() + " and " + now.holder());
         found.unless(
                 now.renewals() == old.renewals() || now.renewals() == old.renewals() + 1,
-                "the renewals went from " + old.renewals() + " to " + now.renewals());
+                "the renewal count changed from " + old.renewals() + " to " + now.renewals() + " instead of increasing by one");
         found.unless(
                 now.duration().compareTo(old.duration()) >= 0
                         || (now.renewals() > old.renewals()
@@ -172,20 +180,23 @@ public final class Invariants {
         found.unless(
                 now.possibleLossBytes() == old.possibleLossBytes()
                         && (now.predecessor().equals(old.predecessor()) || isReplaced(before, after)),
-                "the terms of the grant have changed");
+                "the possible WAL loss or the predecessor of the lease changed within its epoch");
     }
 
-    /** Standbys take the count of renewals for the only sign that a doubt is over. */
+    /**
+     * Checks the invariants of eager failover. A suspicion must end exactly when the lease is renewed, because standbys
+     * use the renewal count as the only sign that it has ended.
+     */
     private static void checkDoubt(ClusterState before, ClusterState after, Violations found) {
         found.unless(
                 !after.settings().eagerFailover() || after.formatVersion() >= EagerFormat.VERSION,
-                "eager failover is on in a format that does not know it");
+                "eager failover is enabled in a format version that does not support it");
         if (after.doubtedAt().isPresent()) {
             found.unless(
                     after.settings().eagerFailover()
                             && after.established().isPresent()
                             && after.pause().kind() == Kind.RUNNING,
-                    "a lease is doubted without eager failover, before its epoch is established, or in a pause");
+                    "the lease holder is suspected although eager failover is disabled, the epoch is not established, or the cluster is paused");
         }
         if (before.doubtedAt().isPresent() && after.lastEpoch().equals(before.lastEpoch())) {
             found.unless(
@@ -193,7 +204,7 @@ public final class Invariants {
                             .filter(lease -> lease.isDoubted()
                                     == (lease.renewals() > before.doubtedAt().get()))
                             .isEmpty(),
-                    "a doubt has ended without a renewal, or has outlived one");
+                    "a suspicion of the lease holder ended without a lease renewal, or continued after one");
         }
     }
 
@@ -201,45 +212,48 @@ public final class Invariants {
         boolean wasGranted = after.lastEpoch().number() > 0;
         found.unless(
                 after.vacancy().isPresent() == (wasGranted && after.lease().isEmpty()),
-                "lease and vacancy do not exclude each other");
+                "the record of the previous lease must exist exactly when a lease has ended and no node holds a new one");
         if (after.vacancy().isPresent()) {
             Vacancy vacancy = after.vacancy().get();
             found.unless(
                     vacancy.epoch().equals(after.lastEpoch()),
-                    "the vacancy is of epoch " + vacancy.epoch() + ", the last epoch is " + after.lastEpoch());
+                    "the previous lease has epoch " + vacancy.epoch() + ", but the last epoch is " + after.lastEpoch());
             found.unless(
                     vacancy.position().isPresent() || !vacancy.positionIsFinal(),
-                    "the vacancy's position is final and missing");
+                    "the WAL position of the previous lease is marked as final but is missing");
         }
     }
 
     private static void checkPause(ClusterState before, ClusterState after, Violations found) {
-        found.unless(after.pause().resumeNumber() >= before.pause().resumeNumber(), "the resume number has shrunk");
+        found.unless(after.pause().resumeNumber() >= before.pause().resumeNumber(), "the resume number has decreased");
         found.unless(
                 after.pause().kind() != Kind.RESUMING || after.lease().isPresent(),
-                "a resume waits for a holder, and there is none");
+                "the cluster is resuming, but there is no lease holder to complete the resume");
     }
 
     private static void checkSwitchovers(ClusterState before, ClusterState after, Violations found) {
-        found.unless(after.lastSwitchoverId() >= before.lastSwitchoverId(), "the switchovers' count has shrunk");
+        found.unless(after.lastSwitchoverId() >= before.lastSwitchoverId(), "the last switchover ID has decreased");
         Optional<Switchover> pending = after.switchover();
         found.unless(
                 pending.isEmpty() || pending.get().id() == after.lastSwitchoverId(),
-                "the pending switchover is not the last one");
+                "the pending switchover does not have the latest ID");
         found.unless(
                 after.lastSwitchover().isEmpty()
                         || after.lastSwitchover().get().switchover().id() <= after.lastSwitchoverId(),
-                "a switchover has ended that never began");
-        found.unless(pending.isEmpty() || after.pause().kind() != Kind.PAUSED, "a switchover is pending in a pause");
+                "a switchover finished that was never started");
+        found.unless(pending.isEmpty() || after.pause().kind() != Kind.PAUSED, "a switchover is pending while the cluster is paused");
     }
 
-    /** While a cluster ends, the lease is its holder's or nobody's, and once it has ended it stays so. */
+    /**
+     * Checks that the node being detached holds the lease until the detach has finished, that no node holds it
+     * afterwards, and that a finished detach is never undone.
+     */
     private static void checkRelease(ClusterState before, ClusterState after, Violations found) {
         found.unless(
                 !before.isReleased()
                         || (after.release().equals(before.release())
                                 && after.lastEpoch().equals(before.lastEpoch())),
-                "the cluster goes on after its release");
+                "the cluster state changed after the cluster was detached");
         after.release().ifPresent(release -> {
             found.unless(
                     release.isFinished()
@@ -247,25 +261,24 @@ public final class Invariants {
                             : after.lease()
                                     .filter(lease -> lease.isHeldBy(release.holder(), release.epoch()))
                                     .isPresent(),
-                    "the cluster is released with the data of " + release.holder() + ", and the lease is "
-                            + after.lease().map(lease -> lease.holder() + "'s").orElse("nobody's"));
+                    "the cluster is detached or being detached with the data of " + release.holder() + ", but the lease holder is " + after.lease().map(lease -> lease.holder().name()).orElse("none"));
             found.unless(
                     after.pause().kind() == Kind.RUNNING && after.switchover().isEmpty(),
-                    "a cluster that is released has a pause or a switchover");
+                    "a cluster that is detached or being detached is paused or has a pending switchover");
         });
     }
 
     private static void checkTimelines(ClusterState before, ClusterState after, Violations found) {
         found.unless(
                 after.unreported().size() <= ClusterState.MAX_HISTORY,
-                after.unreported().size() + " reserved timelines are kept");
+                "too many unreported timeline reservations are retained: " + after.unreported().size());
         if (before.lastTimeline().isPresent()) {
             ReservedTimeline old = before.lastTimeline().get();
             found.unless(
                     after.lastTimeline()
                             .filter(now -> now.equals(old) || now.timeline().isAfter(old.timeline()))
                             .isPresent(),
-                    "the last reserved timeline went from " + before.lastTimeline() + " to " + after.lastTimeline());
+                    "the last reserved timeline did not increase: it changed from " + before.lastTimeline() + " to " + after.lastTimeline());
         }
         found.unless(
                 after.lastTimeline()
@@ -278,16 +291,16 @@ public final class Invariants {
         if (after.sync().equals(before.sync())) {
             return;
         }
-        found.unless(after.sync().isPresent(), "the record of the last established epoch is gone");
+        found.unless(after.sync().isPresent(), "the synchronous replication record of the last established epoch was removed");
         found.unless(
                 after.established().isPresent() && after.primary().isPresent(),
-                "somebody else than the promoted holder of the lease has changed whose promises count");
+                "the synchronous replication record was changed by a node other than the promoted lease holder");
         after.sync()
                 .ifPresent(sync -> sync.members().keySet().forEach(node -> {
                     Member member = after.members().get(node);
                     found.unless(
                             member != null && member.isData(),
-                            "the promise of " + node + " counts, which is no standby");
+                            node + " is in the synchronous replication record but is not a data member");
                 }));
         if (before.sync().isPresent() && after.sync().isPresent()) {
             SyncReplication old = before.sync().get();
@@ -298,12 +311,11 @@ public final class Invariants {
                                     && now.epoch().equals(old.epoch())
                                     && now.holder().equals(old.holder())
                                     && now.incarnation().equals(old.incarnation())),
-                    "epoch " + now.epoch() + " of " + now.holder() + " replaces epoch " + old.epoch() + " of "
-                            + old.holder());
+                    "the synchronous replication record of " + old.holder() + " in epoch " + old.epoch() + " was replaced out of order by that of " + now.holder() + " in epoch " + now.epoch());
         }
     }
 
-    /** Collects what is broken. */
+    /** Collects the descriptions of violated invariants. */
     static final class Violations {
         private final List<String> sentences = new ArrayList<>();
 

@@ -16,14 +16,17 @@ import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 
-/** How a lease goes on, and how it ends. No clock has a say: that a lease has run out is a command too. */
+/**
+ * Applies the commands that renew, release and expire the lease. No clock is involved, because expiry is a command too.
+ */
 final class LeaseTransitions {
     private LeaseTransitions() {}
 
     /**
-     * Guard: the node holds the lease in this epoch; so a renewal that arrives after the lease has ended is refused. Effect: one
-     * renewal more, with the position if there is one. A longer duration counts from here, a shorter one from the next epoch: the
-     * coordinator's count may still run on the longer one. The renewal that names the number of a resume ends it.
+     * Increments the renewal count and records the WAL position, if one is given. The node must hold the lease in this
+     * epoch, so a renewal that arrives after the lease has ended is rejected. A longer configured duration applies
+     * immediately, but a shorter one only from the next epoch, because the coordinator may still be timing the longer
+     * one. A renewal that carries the current resume number completes the resume.
      */
     static Transition renew(ClusterState state, RenewLease command) {
         Optional<Rejection> notHolder = Guards.holdsLease(state, command.holder(), command.epoch());
@@ -42,9 +45,10 @@ final class LeaseTransitions {
     }
 
     /**
-     * Guard: the node holds the lease in this epoch, and automatic actions are on (PAUSED). One that makes the lease shorter needs that no renewal
-     * was applied since the holder looked (RENEWED_MEANWHILE): that may have given it a later deadline. Effect: one renewal more, for the
-     * duration that it names, or that of the settings where that is longer.
+     * Renews the lease for the given duration, or for the configured duration if that is longer. The node must hold the
+     * lease in this epoch, and the cluster must not be paused (PAUSED). A renewal that shortens the lease is rejected
+     * if another renewal was applied since the holder read the state (RENEWED_MEANWHILE), because that renewal may have
+     * given the holder a later deadline.
      */
     static Transition renewFor(ClusterState state, RenewLeaseFor command) {
         Optional<Rejection> refusal =
@@ -66,9 +70,10 @@ final class LeaseTransitions {
     }
 
     /**
-     * Guard: the node holds the lease in this epoch, and has not renewed since (RENEWED_MEANWHILE): then the release has been
-     * overtaken by a renewal under which it may write. Effect: a vacancy that knows where the WAL ends. A resume that waited for
-     * this holder has ended: nobody's guard is left to wait for.
+     * Releases the lease and records where the holder's WAL ends. The node must hold the lease in this epoch. The
+     * command is rejected if a renewal was applied in the meantime (RENEWED_MEANWHILE), because the holder may be
+     * writing under that renewal. A resume that was waiting for this holder is completed, because there is no guard
+     * left to wait for.
      */
     static Transition release(ClusterState state, ReleaseLease command) {
         Optional<Rejection> refusal = Guards.holdsLease(state, command.holder(), command.epoch())
@@ -100,8 +105,9 @@ final class LeaseTransitions {
     }
 
     /**
-     * Guard: there is a lease (NO_LEASE) of this epoch (STALE_EPOCH), automatic actions are on (PAUSED), and no renewal was applied
-     * since the coordinator began to count (RENEWED_MEANWHILE). Effect: a vacancy with the last known position.
+     * Expires the lease and records the last known WAL position. There must be a lease (NO_LEASE) of this epoch
+     * (STALE_EPOCH), the cluster must not be paused (PAUSED), and no renewal may have been applied since the
+     * coordinator started its timer (RENEWED_MEANWHILE).
      */
     static Transition expire(ClusterState state, ExpireLease command) {
         return isOfEpoch(state, command.epoch())
@@ -113,15 +119,15 @@ final class LeaseTransitions {
 
     static Optional<Rejection> isOfEpoch(ClusterState state, Epoch epoch) {
         if (state.lease().isEmpty()) {
-            return Guards.refuse(Code.NO_LEASE, "nobody holds the lease; the last epoch was " + state.lastEpoch());
+            return Guards.refuse(Code.NO_LEASE, "no node holds the lease; the last epoch was " + state.lastEpoch());
         }
         Epoch held = state.lease().get().epoch();
         return held.equals(epoch)
                 ? Optional.empty()
-                : Guards.refuse(Code.STALE_EPOCH, "the lease is that of epoch " + held + ", not of " + epoch);
+                : Guards.refuse(Code.STALE_EPOCH, "the current lease has epoch " + held + ", not " + epoch);
     }
 
-    /** Without a word of its holder. */
+    /** Returns the state after the lease has ended without being released by its holder. */
     static ClusterState ended(ClusterState state, String reason) {
         Lease lease = state.lease().orElseThrow();
         WalEnd end = WalEnd.of(lease);
@@ -146,13 +152,16 @@ final class LeaseTransitions {
                 ? Optional.empty()
                 : Guards.refuse(
                         Code.RENEWED_MEANWHILE,
-                        renewals + " renewals have been applied, " + renewalsSeen + " were seen");
+                        "the lease has been renewed " + renewals + " times, but the command expected " + renewalsSeen + " renewals");
     }
 
-    /** What a successor is measured by. */
+    /** The WAL position of the last primary, with which a successor is compared. */
     private record WalEnd(Optional<WalPosition> position, boolean isFinal) {
 
-        /** A holder that was never promoted has written nothing: what it was measured by still holds. */
+        /**
+         * Returns the last known WAL position of the lease. A holder that was never promoted has written no WAL, so the
+         * position of its predecessor still applies.
+         */
         static WalEnd of(Lease lease) {
             if (lease.position().isPresent()) {
                 return new WalEnd(lease.position(), false);

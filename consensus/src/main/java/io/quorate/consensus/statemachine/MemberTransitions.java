@@ -18,18 +18,21 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Who belongs to the cluster. The Raft group's voters follow what is recorded here, one change after the other.
+ * Applies the commands that change the cluster membership. The voters of the Raft group follow the recorded members,
+ * one change at a time.
  *
- * <p>No election may lose a promise that it rests on: whoever leaves is neither the holder nor recorded as one whose promise counts.
+ * <p>A change must never remove a node whose promise an election needs. A removed node therefore cannot be the lease
+ * holder or be listed in the synchronous replication record.
  */
 final class MemberTransitions {
     private MemberTransitions() {}
 
     /**
-     * Guard: there is a primary to get the data from (NO_LEASE); the one that is replaced may leave (see {@link #remove}); name and
-     * addresses are nobody else's, nor the name that of another machine that has left, whose standby could acknowledge for this one, and the
-     * Raft incarnation is the next one (MEMBER_EXISTS). Effect: one member more, or another one. The
-     * same command again is applied without change.
+     * Adds a member, optionally in place of another one. There must be a primary to clone from (NO_LEASE), and a
+     * replaced member must be removable (see {@link #remove}). The name and addresses must be unused, and the Raft
+     * incarnation must be the next one (MEMBER_EXISTS). The name must also differ from that of a removed member on
+     * another machine, whose standby could otherwise acknowledge writes on behalf of the new member. Repeating the
+     * command changes nothing.
      */
     static Transition add(ClusterState state, AddMember command) {
         Member member = command.member();
@@ -52,9 +55,9 @@ final class MemberTransitions {
     }
 
     /**
-     * Guard: a member (UNKNOWN_MEMBER) that does not hold the lease (LEASE_IS_HELD), takes part in no switchover
-     * (SWITCHOVER_PENDING), and whose promise no election needs (QUORUM_NOT_SAFE), which the established epoch's record tells
-     * (NOT_ESTABLISHED); a witness only has to be a member. Effect: it is none any more.
+     * Removes a member. The node must be a member (UNKNOWN_MEMBER). A data member must also not hold the lease
+     * (LEASE_IS_HELD), not be part of a pending switchover (SWITCHOVER_PENDING), and not be needed for an election
+     * (QUORUM_NOT_SAFE). The last check requires the record of an established epoch (NOT_ESTABLISHED).
      */
     static Transition remove(ClusterState state, RemoveMember command) {
         Optional<Rejection> refusal = mayLeave(state, command.node());
@@ -68,10 +71,14 @@ final class MemberTransitions {
     }
 
     /**
-     * Guard: a member (UNKNOWN_MEMBER) with a PostgreSQL (NOT_A_DATA_MEMBER); into maintenance only one that does not hold the lease
-     * (LEASE_IS_HELD); neither that nor priority 0 for who takes part in a switchover (SWITCHOVER_PENDING). Effect: it has another part to
-     * play. Maintenance begins when nothing rests on the node any more ({@link ClusterState#isInMaintenance}); a grant ends it. A record of
-     * the standbys that was proposed when other ones could count is refused from now on: it has an older revision.
+     * Changes the properties of a member. The node must be a member (UNKNOWN_MEMBER) that runs PostgreSQL
+     * (NOT_A_DATA_MEMBER). The lease holder cannot enter maintenance mode (LEASE_IS_HELD). A node that is part of a
+     * pending switchover can neither enter maintenance mode nor get priority 0 (SWITCHOVER_PENDING).
+     *
+     * <p>Maintenance mode takes effect once the cluster no longer relies on the node
+     * ({@link ClusterState#isInMaintenance}), and a grant to the node ends it. If the node's eligibility as a
+     * synchronous standby changes, the revision of the synchronous replication record increases, so that updates
+     * proposed before this change are rejected.
      */
     static Transition change(ClusterState state, ChangeMember command) {
         Member.Change change = command.change();
@@ -96,7 +103,7 @@ final class MemberTransitions {
                                 .build());
     }
 
-    /** The state with this member instead of the one of its name. */
+    /** Returns the state in which the given member replaces the member of the same name. */
     static ClusterState with(ClusterState state, Member changed) {
         List<Member> members = without(state, Optional.of(changed.id()));
         members.add(changed);
@@ -118,7 +125,7 @@ final class MemberTransitions {
     private static Optional<Rejection> hasPrimary(ClusterState state) {
         return state.lease().isPresent() && state.systemIdentifier().isPresent()
                 ? Optional.empty()
-                : Guards.refuse(Code.NO_LEASE, "there is no primary that a new node could get its data from");
+                : Guards.refuse(Code.NO_LEASE, "there is no primary from which a new node could be cloned");
     }
 
     private static Optional<Rejection> mayLeave(ClusterState state, NodeId node) {
@@ -126,7 +133,7 @@ final class MemberTransitions {
         if (member == null) {
             return Guards.refuse(
                     Code.UNKNOWN_MEMBER,
-                    node + " is not a member; members are " + state.members().keySet());
+                    node + " is not a cluster member; the members are " + state.members().keySet());
         }
         if (!member.isData()) {
             return Optional.empty();
@@ -146,7 +153,7 @@ final class MemberTransitions {
                 .filter(switchover ->
                         switchover.to().equals(node) || switchover.from().equals(Optional.of(node)));
         return pending.map(switchover ->
-                new Rejection(Code.SWITCHOVER_PENDING, node + " takes part in switchover " + switchover.id()));
+                new Rejection(Code.SWITCHOVER_PENDING, node + " is part of pending switchover " + switchover.id()));
     }
 
     private static Optional<Rejection> isNotNeeded(ClusterState state, NodeId node) {
@@ -158,8 +165,7 @@ final class MemberTransitions {
         return state.established().get().members().containsKey(node)
                 ? Guards.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        "writes wait for " + node
-                                + ": stop its agent and its PostgreSQL, and they do not any more within seconds")
+                        node + " is a synchronous standby: stop its agent and its PostgreSQL server, and the primary will stop waiting for it within seconds")
                 : Optional.empty();
     }
 
@@ -174,7 +180,7 @@ final class MemberTransitions {
         if (!Member.isAddress(member.raftAddress()) || !Member.isAddress(member.apiAddress())) {
             return Guards.refuse(
                     Code.TOPOLOGY_NOT_VALID,
-                    "addresses of " + member.id() + " are " + addresses(member).toList() + ": allowed is host:port");
+                    "invalid value \"" + addresses(member).toList() + "\" for the addresses of " + member.id() + ": expected the form host:port");
         }
         Optional<Member> before = departed(state, command.inPlaceOf()).stream()
                 .filter(each -> each.id().equals(member.id()))
@@ -184,18 +190,17 @@ final class MemberTransitions {
         if (before.isPresent()) {
             return Guards.refuse(
                     Code.MEMBER_EXISTS,
-                    "another machine needs another name than " + member.id() + ", which was at "
-                            + addresses(before.get()).toList());
+                    "the name " + member.id() + " was used by a member with the addresses " + addresses(before.get()).toList() + ": choose another name for a different machine");
         }
         for (Member other : without(state, command.inPlaceOf())) {
             if (other.id().equals(member.id())) {
-                return Guards.refuse(Code.MEMBER_EXISTS, member.id() + " is a member already");
+                return Guards.refuse(Code.MEMBER_EXISTS, member.id() + " is already a cluster member");
             }
             Optional<String> shared = addresses(member)
                     .filter(addresses(other).toList()::contains)
                     .findFirst();
             if (shared.isPresent()) {
-                return Guards.refuse(Code.MEMBER_EXISTS, "at " + shared.get() + " is " + other.id());
+                return Guards.refuse(Code.MEMBER_EXISTS, "address " + shared.get() + " is already used by " + other.id());
             }
         }
         return Optional.empty();

@@ -8,20 +8,21 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.PauseState.Kind;
 
-/** Automatic actions off, and on again. */
+/** Applies the commands that pause and resume automatic actions. */
 final class PauseTransitions {
     private PauseTransitions() {}
 
     /**
-     * Guard: not paused (PAUSED), no switchover is pending (SWITCHOVER_PENDING), the lease is not doubted (LEASE_IS_DOUBTED): in a pause no
-     * renewal would end that. Effect: paused; also out of a resume that has not ended.
+     * Pauses the cluster, even while it is still resuming. The cluster must not be paused already (PAUSED), and no
+     * switchover may be pending (SWITCHOVER_PENDING). The lease holder must not be suspected (LEASE_IS_DOUBTED),
+     * because no renewal would clear the suspicion during a pause.
      */
     static Transition pause(ClusterState state, PauseCluster command) {
         if (state.pause().kind() == Kind.PAUSED) {
             return Transition.rejected(
                     state,
                     Code.PAUSED,
-                    "the cluster has been paused by " + state.pause().requestedBy());
+                    "the cluster is already paused by " + state.pause().requestedBy());
         }
         if (state.switchover().isPresent()) {
             return Transition.rejected(
@@ -33,15 +34,16 @@ final class PauseTransitions {
             return Transition.rejected(
                     state,
                     Code.LEASE_IS_DOUBTED,
-                    "the primary is missed, and an election is open: try again in some seconds");
+                    "the primary is suspected of having failed, and an election is in progress: try again in a few seconds");
         }
         PauseState paused = new PauseState(Kind.PAUSED, state.pause().resumeNumber(), command.requestedBy());
         return Transition.applied(state.change().pause(paused).build());
     }
 
     /**
-     * Guard: paused (NOT_PAUSED, also while a resume has not ended). Effect: resuming under the next number, until the holder has
-     * renewed with that number; running at once when there is no holder to wait for.
+     * Resumes a paused cluster (NOT_PAUSED otherwise, including while it is already resuming). The cluster gets the
+     * next resume number and stays in the resuming state until the holder renews the lease with that number. If no node
+     * holds the lease, the cluster is running immediately.
      */
     static Transition resume(ClusterState state, ResumeCluster command) {
         if (state.pause().kind() != Kind.PAUSED) {

@@ -18,13 +18,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Promotions: every one takes a timeline number that nobody had before, and leaves an entry in the history. */
+/**
+ * Applies the commands for promotions. Every promotion uses a new timeline ID and adds an entry to the promotion
+ * history.
+ */
 final class PromotionTransitions {
     private PromotionTransitions() {}
 
     /**
-     * Guard: the node holds the lease in this epoch and has renewed it (NO_LEASE: before that it is worth nothing); the number is
-     * higher than every one before (TIMELINE_IN_USE), so the same reservation again is refused: its number may have been used.
+     * Reserves a timeline for a promotion. The node must hold the lease in this epoch and must have renewed it at least
+     * once (NO_LEASE). The timeline must be higher than all earlier ones (TIMELINE_IN_USE), so repeating a reservation
+     * is rejected, because its timeline may already have been used.
      */
     static Transition reserve(ClusterState state, ReserveTimeline command) {
         Optional<Rejection> notHolder = Guards.holdsLease(state, command.holder(), command.epoch());
@@ -33,7 +37,7 @@ final class PromotionTransitions {
         }
         if (!state.lease().orElseThrow().isRenewed()) {
             return Transition.rejected(
-                    state, Code.NO_LEASE, command.holder() + " has not renewed its lease yet: it must not promote");
+                    state, Code.NO_LEASE, command.holder() + " must not promote before it has renewed its lease");
         }
         Optional<ReservedTimeline> last = state.lastTimeline();
         if (last.isPresent() && !command.timeline().isAfter(last.get().timeline())) {
@@ -52,10 +56,13 @@ final class PromotionTransitions {
     }
 
     /**
-     * Guard: the node holds the lease in this epoch; the timeline is the last one reserved, in this epoch (TIMELINE_NOT_RESERVED), not
-     * reported before (TIMELINE_IN_USE), and younger than its parent (EVIDENCE_DOES_NOT_FIT). The last report again applies without
-     * change. Effect: an entry in the history; the lease has a position from here on; a pending switchover ends if the new primary is
-     * the wished one, or if its first promotion in an epoch shows that the wish has been overtaken.
+     * Records a promotion in the history, and gives the lease a WAL position if it has none. The node must hold the
+     * lease in this epoch. The timeline must be the last reserved one and be reserved in this epoch
+     * (TIMELINE_NOT_RESERVED), must not have been reported before (TIMELINE_IN_USE), and must be newer than its parent
+     * (EVIDENCE_DOES_NOT_FIT). Repeating the last report changes nothing.
+     *
+     * <p>A pending switchover succeeds if the new primary is its target. It fails if another node is promoted for the
+     * first time in an epoch.
      */
     static Transition report(ClusterState state, ReportPromoted command) {
         Optional<Rejection> notHolder = Guards.holdsLease(state, command.holder(), command.epoch());
@@ -93,14 +100,13 @@ final class PromotionTransitions {
         if (last.isPresent() && !command.timeline().isAfter(last.get().timeline())) {
             return Guards.refuse(
                     Code.TIMELINE_IN_USE,
-                    "timeline " + command.timeline() + " has been reported before, from timeline "
-                            + last.get().parentTimeline() + " at " + last.get().forkLsn());
+                    "a promotion to timeline " + command.timeline() + " has already been reported, from timeline " + last.get().parentTimeline() + " at " + last.get().forkLsn());
         }
         return command.timeline().isAfter(command.parentTimeline())
                 ? Optional.empty()
                 : Guards.refuse(
                         Code.EVIDENCE_DOES_NOT_FIT,
-                        "timeline " + command.timeline() + " cannot fork off " + command.parentTimeline());
+                        "timeline " + command.timeline() + " cannot branch off from timeline " + command.parentTimeline() + ", which is not older");
     }
 
     private static Promotion promotion(ClusterState state, ReportPromoted command) {
@@ -152,9 +158,8 @@ final class PromotionTransitions {
             SwitchoverTransitions.finish(
                     next, pending, true, promotion.holder() + " is primary in epoch " + promotion.epoch());
         } else if (promotion.number() == 1) {
-            // A first promotion means that the lease has changed hands since: nobody hands over any more. A later one
-            // is the same
-            // holder's restart in place, after which it can still hand over.
+            // The first promotion of an epoch means that the lease has moved to another node, so the switchover cannot
+            // complete. A later promotion is a restart of the same holder, which can still hand over.
             SwitchoverTransitions.finish(next, pending, false, promotion.holder() + " was promoted instead");
         }
     }

@@ -18,44 +18,44 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a cluster goes on with when a majority of its voters is lost for good: the state that one survivor's log tells, without the
- * lost members. Pure.
+ * Computes the state with which a cluster continues after a majority of its voters is permanently lost. The state comes
+ * from the Raft log of one survivor, without the lost members. This class has no side effects.
  *
- * <p>That log may lack what the lost majority agreed on last. So nothing of it is trusted that a later entry could have changed in
- * anybody's favour: the epoch goes beyond every epoch they can have granted, the timeline numbers beyond those they can have taken
- * ({@link #TIMELINE_GAP}), the lease is over, and whose promises an election needs is not known any more: it needs those of all.
+ * <p>That log may lack the last entries that the lost majority committed, so anything that such entries could have
+ * changed is reset to a safe value. The epoch moves past every epoch that they could have granted, and the timeline
+ * past those that they could have reserved ({@link #TIMELINE_GAP}). The lease ends. The synchronous replication record
+ * is dropped, so the next election needs the promises of all survivors.
  */
 public final class QuorumRecovery {
     /**
-     * So many promotions that the survivor's log knows nothing of are allowed for. WAL on one of their timelines ranks above all that the
-     * log knows, in the order of the numbers.
+     * The number of promotions that may be missing from the survivor's Raft log. WAL on the timeline of such a
+     * promotion ranks above all WAL that the log knows, in the order of the timeline IDs.
      */
     public static final int TIMELINE_GAP = 100;
 
     private QuorumRecovery() {}
 
     /**
-     * The state that the survivors begin with.
+     * Returns the initial state of the recovered cluster.
      *
-     * @param last as the survivor's log tells it
-     * @param lost members that are gone for good
-     * @throws IllegalArgumentException saying why there is nothing to recover from it, or what is wrong with {@code lost}
+     * @param last the state according to the survivor's Raft log
+     * @param lost the members that are permanently lost
+     * @throws IllegalArgumentException with the reason, if the state cannot be recovered or {@code lost} is invalid
      */
     public static ClusterState recovered(ClusterState last, Set<NodeId> lost, String requestedBy) {
         requireToGoOn(last);
         lost.forEach(node -> require(
                 last.members().containsKey(node),
-                node + " is not a member; members are " + last.members().keySet()));
+                node + " is not a cluster member; the members are " + last.members().keySet()));
         require(
                 2 * lost.size() >= last.members().size(),
-                new TreeSet<>(lost) + " are no majority of " + last.members().keySet()
-                        + ": the others can still decide (who never joined is lost, too)");
+                "the lost members " + new TreeSet<>(lost) + " are not a majority of " + last.members().keySet() + ", so the remaining members still have a quorum (a member that never joined must be listed as lost too)");
         List<Member> survivors = last.members().values().stream()
                 .filter(member -> !lost.contains(member.id()))
-                // Every Raft group counts its own identities.
+                // Raft incarnations start again at 1 in each Raft group.
                 .map(member -> member.withRaftIncarnation(Member.FIRST_INCARNATION))
                 .toList();
-        require(survivors.stream().anyMatch(Member::isData), "no survivor has a PostgreSQL");
+        require(survivors.stream().anyMatch(Member::isData), "no surviving member runs PostgreSQL");
         Epoch epoch = last.lastEpoch().afterRecovery();
         return last.change()
                 .members(survivors)
@@ -72,35 +72,33 @@ public final class QuorumRecovery {
                         last.pause().requestedBy()))
                 .switchover(Optional.empty())
                 .vacancy(Optional.of(vacancy(last, epoch, lost, requestedBy)))
-                // The command that carries this has to fit into one entry of the log: of the decisions only their
-                // number goes on, of the settings what holds.
+                // The command that carries this state must fit into one Raft log entry. Keep only the count of the
+                // events, and only the current version of the settings.
                 .decisions(new DecisionLog(last.decisions().count(), List.of()))
                 .settingsVersions(last.settingsVersions().isEmpty() ? List.of() : List.of(last.postgresSettings()))
                 .build();
     }
 
     private static void requireToGoOn(ClusterState last) {
-        require(last.isFounded(), "this node's log has never heard of a cluster");
+        require(last.isFounded(), "this node's Raft log does not contain a cluster");
         require(
                 last.systemIdentifier().isPresent() && last.lastTimeline().isPresent(),
-                "this node's log knows of no primary, so it cannot tell which data is the cluster's");
+                "this node's Raft log does not record any primary, so the cluster's data cannot be identified");
         last.release()
                 .ifPresent(release -> require(
                         false,
-                        release.requestedBy() + " has released this cluster with the data of " + release.holder()
-                                + ", which may be writable: go on with them, or with another node's if they are lost for"
-                                + " good; 'quorate-agent detach-data' there takes off a fence that still stands"));
+                        release.requestedBy() + " has detached this cluster with the data of " + release.holder() + ", which may be writable. Continue with that data, or with the data of another node if it is permanently lost. Run 'quorate-agent detach-data' on that node to remove any remaining fence"));
     }
 
-    /** What must hold of it; sentences that name what does not. */
+    /** Checks the invariants of a recovered state, and returns a description of each violation. */
     static List<String> violations(ClusterState recovered) {
         Invariants.Violations found = new Invariants.Violations();
         found.unless(recovered.isFounded(), "the cluster has no name");
-        found.unless(recovered.recovery() > 0, "epoch " + recovered.lastEpoch() + " is none after a recovery");
+        found.unless(recovered.recovery() > 0, "epoch " + recovered.lastEpoch() + " does not belong to a quorum recovery");
         found.unless(recovered.systemIdentifier().isPresent(), "the system identifier is missing");
-        found.unless(recovered.lease().isEmpty(), "somebody holds the lease");
-        found.unless(recovered.sync().isEmpty(), "the promises of some would be enough");
-        found.unless(recovered.release().isEmpty(), "the cluster was released");
+        found.unless(recovered.lease().isEmpty(), "the recovered state has a lease holder");
+        found.unless(recovered.sync().isEmpty(), "the recovered state has a synchronous replication record, so an election would not need all survivors");
+        found.unless(recovered.release().isEmpty(), "the cluster was detached");
         found.unless(recovered.switchover().isEmpty(), "a switchover is pending");
         found.unless(recovered.pause().kind() == PauseState.Kind.RUNNING, "the cluster is paused");
         found.unless(
@@ -108,14 +106,17 @@ public final class QuorumRecovery {
                         .lastTimeline()
                         .filter(last -> last.epoch().equals(recovered.lastEpoch()))
                         .isPresent(),
-                "the timelines of the lost majority are not set aside");
+                "the timelines that the lost majority may have used are not reserved");
         found.unless(
                 recovered.unreported().stream().allMatch(each -> each.epoch().compareTo(recovered.lastEpoch()) < 0),
-                "a timeline of the lost majority ranks above this recovery");
+                "a timeline of the lost majority has an epoch that is not older than this recovery");
         return found.sentences();
     }
 
-    /** The lost ones may come back, and then only as what they were. */
+    /**
+     * Returns the removed members, including the lost ones. A lost member can later rejoin under its name only with its
+     * previous addresses.
+     */
     private static List<Member> departed(ClusterState last, Set<NodeId> lost) {
         List<Member> departed = new ArrayList<>(last.departed());
         last.members().values().stream()
@@ -128,7 +129,10 @@ public final class QuorumRecovery {
         return new Timeline(last.lastTimeline().orElseThrow().timeline().number() + TIMELINE_GAP);
     }
 
-    /** Numbers that the lost majority may have taken, each in an epoch after those that are known. */
+    /**
+     * Returns the unreported reservations, plus the timelines that the lost majority may have used. Each of those is
+     * assigned to an epoch after the known ones.
+     */
     private static List<ReservedTimeline> unreported(ClusterState last) {
         List<ReservedTimeline> all = new ArrayList<>(last.unreported());
         long newest = last.lastTimeline().orElseThrow().timeline().number();

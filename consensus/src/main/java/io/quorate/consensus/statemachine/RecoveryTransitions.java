@@ -6,18 +6,18 @@ import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
 import java.util.List;
 
-/** How a group begins that survivors of a lost majority have formed. */
+/** Applies the first command of a Raft group that the surviving nodes formed in a quorum recovery. */
 final class RecoveryTransitions {
     private RecoveryTransitions() {}
 
     /**
-     * Guard: not founded (ALREADY_FOUNDED, also for the same content); the state is one that a recovery begins with
-     * (RECOVERY_NOT_VALID). Effect: that state.
+     * Replaces the empty state with the recovered state. The cluster must not exist yet (ALREADY_FOUNDED, even for an
+     * identical command), and the recovered state must be valid (RECOVERY_NOT_VALID).
      */
     static Transition recover(ClusterState state, RecoverCluster command) {
         if (state.isFounded()) {
             return Transition.rejected(
-                    state, Code.ALREADY_FOUNDED, "the cluster has been founded as '" + state.cluster() + "'");
+                    state, Code.ALREADY_FOUNDED, "the cluster has already been created with the name \"" + state.cluster() + "\"");
         }
         List<String> wrong = QuorumRecovery.violations(command.state());
         return wrong.isEmpty()

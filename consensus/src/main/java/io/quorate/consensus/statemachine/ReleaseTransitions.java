@@ -14,15 +14,16 @@ import io.quorate.consensus.model.Vacancy;
 import java.util.Optional;
 
 /**
- * The cluster ends, and one node's data go back to their owner. The lease stays with that node until it has said that its server is down; then
- * nobody ever holds it again. So no other node can be writable when those data are.
+ * Applies the commands that detach the cluster from Quorate, so that one node's data directory continues without an
+ * agent. That node keeps the lease until it reports that its server has stopped, and the lease is never granted again.
+ * No other node can therefore be writable while the detached data is.
  */
 final class ReleaseTransitions {
     private ReleaseTransitions() {}
 
     /**
-     * Guard of every command: from the first step of a release on only those are accepted that keep its holder going, tell people, or belong to
-     * it (RELEASED).
+     * Rejects a command that is not allowed once a detach has started (RELEASED). Only commands that keep the lease
+     * holder running, record events, or belong to the detach are accepted.
      */
     static Optional<Rejection> isOver(ClusterState state, ClusterCommand command) {
         return state.release()
@@ -44,9 +45,10 @@ final class ReleaseTransitions {
     }
 
     /**
-     * Guard: the node holds the lease in this epoch (NO_LEASE, NOT_THE_HOLDER, STALE_EPOCH), which is established (NOT_ESTABLISHED); automatic
-     * actions are on (PAUSED), and no switchover is pending (SWITCHOVER_PENDING). Effect: the release is under way. The same command again is
-     * applied without change, another one is refused (RELEASED).
+     * Starts the detach. The node must hold the lease in this epoch (NO_LEASE, NOT_THE_HOLDER, STALE_EPOCH), the epoch
+     * must be established (NOT_ESTABLISHED), the cluster must not be paused (PAUSED), and no switchover may be pending
+     * (SWITCHOVER_PENDING). Repeating the command changes nothing, and a different detach command is rejected
+     * (RELEASED).
      */
     static Transition begin(ClusterState state, ReleaseCluster command) {
         ClusterRelease release = new ClusterRelease(command.holder(), command.epoch(), command.requestedBy(), false);
@@ -73,24 +75,26 @@ final class ReleaseTransitions {
                 ? Optional.empty()
                 : Guards.refuse(
                         Code.NOT_ESTABLISHED,
-                        "no primary is established in epoch " + state.lastEpoch()
-                                + ": which node has every write is not known");
+                        "no primary is established in epoch " + state.lastEpoch() + ", so the node that has all writes cannot be determined");
     }
 
-    /** Guard: a release is under way (NOT_RELEASED) and has not finished (RELEASED). Effect: all goes on as before. */
+    /**
+     * Cancels the detach, so that the cluster continues normally. A detach must have been started (NOT_RELEASED) and
+     * must not have finished (RELEASED).
+     */
     static Transition cancel(ClusterState state, CancelClusterRelease command) {
         if (state.release().isEmpty()) {
-            return Transition.rejected(state, Code.NOT_RELEASED, "nobody releases the cluster");
+            return Transition.rejected(state, Code.NOT_RELEASED, "the cluster is not being detached");
         }
         ClusterRelease release = state.release().get();
         return release.isFinished()
-                ? Transition.rejected(state, Code.RELEASED, release.words() + ", and may be writable")
+                ? Transition.rejected(state, Code.RELEASED, release.words() + " and may be writable")
                 : Transition.applied(state.change().release(Optional.empty()).build());
     }
 
     /**
-     * Guard: this node's data are to go back, and were the primary's of this epoch (NOT_RELEASED). Effect: nobody holds the lease, and nobody
-     * ever will. The same command again is applied without change.
+     * Finishes the detach, which ends the lease permanently. The detach must have been started for this node and epoch
+     * (NOT_RELEASED). Repeating the command changes nothing.
      */
     static Transition finish(ClusterState state, FinishClusterRelease command) {
         Optional<ClusterRelease> release = state.release()
@@ -100,7 +104,7 @@ final class ReleaseTransitions {
             return Transition.rejected(
                     state,
                     Code.NOT_RELEASED,
-                    "nobody releases the data of " + command.holder() + " in epoch " + command.epoch());
+                    "no detach was started for the data of " + command.holder() + " in epoch " + command.epoch());
         }
         if (release.get().isFinished()) {
             return Transition.applied(state);

@@ -12,16 +12,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The cluster's data go on in another database system. This one entry of the log decides which of the two is the cluster's. */
+/**
+ * Applies the command that replaces the cluster's database with one that has a different system identifier. This single
+ * Raft log entry decides which of the two databases is the cluster's.
+ */
 final class ReplacementTransitions {
     private ReplacementTransitions() {}
 
     /**
-     * Guard: the node holds the lease in this epoch (NO_LEASE, NOT_THE_HOLDER, STALE_EPOCH), which is established (NOT_ESTABLISHED), and the
-     * system that it replaces is the cluster's (SYSTEM_IDENTIFIER_DIFFERS). So whoever lost the lease while it made the new system has made it for
-     * nothing. Effect: the new identifier; the holder is alone, since nobody else has anything of that system, and positions in the old one's WAL
-     * measure nobody any more. The same command again is applied without change, also when the lease has ended since: whoever did not get the answer
-     * must not take the new data for refused.
+     * Records the new system identifier. The node must hold the lease in this epoch (NO_LEASE, NOT_THE_HOLDER,
+     * STALE_EPOCH), the epoch must be established (NOT_ESTABLISHED), and the replaced identifier must be the cluster's
+     * (SYSTEM_IDENTIFIER_DIFFERS). A node that lost the lease while it built the new database therefore cannot use it.
+     *
+     * <p>Afterwards the holder has no synchronous standbys, because no other node has the new database, and the WAL
+     * positions of the old database are dropped. Repeating the command succeeds without a change even if the lease has
+     * ended since, so that a proposer that missed the reply does not conclude that the new database was rejected.
      */
     static Transition replace(ClusterState state, DatabaseReplacement replacement) {
         if (state.lastReplacement().equals(Optional.of(replacement))) {
@@ -39,11 +44,7 @@ final class ReplacementTransitions {
             return Transition.rejected(
                     state,
                     Code.SYSTEM_IDENTIFIER_DIFFERS,
-                    "the cluster's database system is "
-                            + state.systemIdentifier()
-                                    .map(Long::toUnsignedString)
-                                    .orElse("not known") + ", not "
-                            + Long.toUnsignedString(replacement.before()));
+                    "the cluster's system identifier is " + state.systemIdentifier().map(Long::toUnsignedString).orElse("unknown") + ", not " + Long.toUnsignedString(replacement.before()));
         }
         SyncReplication alone = state.established().get().changed(Map.of(), 0);
         return Transition.applied(state.change()

@@ -8,19 +8,24 @@ import io.quorate.consensus.model.SettingsVersion;
 import java.util.ArrayList;
 import java.util.List;
 
-/** PostgreSQL's configuration on all nodes. Whether a server takes it is asked before. */
+/**
+ * Applies the command that changes the cluster-wide PostgreSQL configuration. The proposer checks beforehand that
+ * PostgreSQL accepts the configuration.
+ */
 final class SettingsTransitions {
     private SettingsTransitions() {}
 
-    /** Guard: it is the next version (RECORDED_MEANWHILE). Effect: it holds, and the oldest one gives way. */
+    /**
+     * Makes the given settings version the current one, and drops the oldest version if the list is full. The version
+     * number must be the next one (RECORDED_MEANWHILE).
+     */
     static Transition change(ClusterState state, ChangeSettings command) {
         long last = state.postgresSettings().number();
         if (command.version().number() != last + 1) {
             return Transition.rejected(
                     state,
                     Code.RECORDED_MEANWHILE,
-                    "the settings are at version " + last + ", not at "
-                            + (command.version().number() - 1));
+                    "the current settings version is " + last + ", not " + (command.version().number() - 1));
         }
         List<SettingsVersion> versions = new ArrayList<>(state.settingsVersions());
         versions.add(command.version());

@@ -14,15 +14,16 @@ import io.quorate.consensus.model.Switchover;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Changes of the primary that an operator asked for; one at a time. */
+/** Applies the commands that start and finish a switchover or manual failover. Only one can be pending at a time. */
 final class SwitchoverTransitions {
     private SwitchoverTransitions() {}
 
     /**
-     * Guard: none is pending (SWITCHOVER_PENDING), the id is the next one (NO_SUCH_SWITCHOVER), automatic actions are on (PAUSED), the
-     * target is a data member (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER) that neither holds the lease already nor is to go into maintenance
-     * (EVIDENCE_DOES_NOT_FIT), and
-     * {@code from} is the holder (NO_LEASE, NOT_THE_HOLDER); a failover may leave it empty. Effect: it is pending.
+     * Records a pending switchover. No other switchover may be pending (SWITCHOVER_PENDING), the ID must be the next
+     * one (NO_SUCH_SWITCHOVER), and the cluster must not be paused (PAUSED). The target must be a data member
+     * (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER) that does not hold the lease and for which maintenance mode is not requested
+     * (EVIDENCE_DOES_NOT_FIT). {@code from} must be the lease holder (NO_LEASE, NOT_THE_HOLDER), but may be empty for a
+     * failover.
      */
     static Transition begin(ClusterState state, BeginSwitchover command) {
         Optional<Rejection> refusal = isNext(state, command)
@@ -42,12 +43,12 @@ final class SwitchoverTransitions {
                 .build());
     }
 
-    /** Guard: a switchover with this id is pending (NO_SUCH_SWITCHOVER). Effect: it is the last that has ended. */
+    /** Records the result of the pending switchover, which must have the given ID (NO_SUCH_SWITCHOVER). */
     static Transition end(ClusterState state, EndSwitchover command) {
         Optional<Switchover> pending = state.switchover().filter(each -> each.id() == command.id());
         if (pending.isEmpty()) {
             return Transition.rejected(
-                    state, Code.NO_SUCH_SWITCHOVER, "no switchover with id " + command.id() + " is pending");
+                    state, Code.NO_SUCH_SWITCHOVER, "no switchover with ID " + command.id() + " is pending");
         }
         StateBuilder next = state.change();
         finish(next, pending.get(), command.succeeded(), command.detail());
@@ -69,7 +70,7 @@ final class SwitchoverTransitions {
         return command.id() == next
                 ? Optional.empty()
                 : Guards.refuse(
-                        Code.NO_SUCH_SWITCHOVER, "the next switchover has id " + next + ", not " + command.id());
+                        Code.NO_SUCH_SWITCHOVER, "the next switchover must have ID " + next + ", not " + command.id());
     }
 
     private static Optional<Rejection> handsOver(ClusterState state, BeginSwitchover command) {
@@ -81,7 +82,7 @@ final class SwitchoverTransitions {
             return Optional.empty();
         }
         if (state.lease().isEmpty()) {
-            return Guards.refuse(Code.NO_LEASE, "nobody holds the lease: there is nobody to hand over");
+            return Guards.refuse(Code.NO_LEASE, "no node holds the lease, so there is no primary to switch over from");
         }
         NodeId holder = state.lease().get().holder();
         return command.from().equals(Optional.of(holder))
@@ -89,12 +90,12 @@ final class SwitchoverTransitions {
                 : Guards.refuse(
                         Code.NOT_THE_HOLDER,
                         holder + " holds the lease, not "
-                                + command.from().map(NodeId::name).orElse("(nobody named)"));
+                                + command.from().map(NodeId::name).orElse("(no node given)"));
     }
 
     private static Optional<Rejection> isLookedAfter(ClusterState state, NodeId to) {
         return Objects.requireNonNull(state.members().get(to)).isMaintenanceAsked()
-                ? Guards.refuse(Code.EVIDENCE_DOES_NOT_FIT, to + " is in maintenance")
+                ? Guards.refuse(Code.EVIDENCE_DOES_NOT_FIT, to + " is in maintenance mode")
                 : Optional.empty();
     }
 
@@ -102,7 +103,7 @@ final class SwitchoverTransitions {
         boolean holdsAlready =
                 state.lease().map(Lease::holder).filter(command.to()::equals).isPresent();
         return holdsAlready
-                ? Guards.refuse(Code.EVIDENCE_DOES_NOT_FIT, command.to() + " holds the lease already")
+                ? Guards.refuse(Code.EVIDENCE_DOES_NOT_FIT, command.to() + " already holds the lease")
                 : Optional.empty();
     }
 }

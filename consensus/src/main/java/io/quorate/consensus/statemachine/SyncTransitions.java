@@ -20,15 +20,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Whose promises an election needs. Only the holder of a live lease changes that, and only within its epoch. */
+/**
+ * Applies the commands that change the synchronous replication record, which defines whose promises an election needs.
+ * Only the current lease holder can change the record, and only for its own epoch.
+ */
 final class SyncTransitions {
     private SyncTransitions() {}
 
     /**
-     * Guard: the node holds the lease in this epoch and has been promoted in it (NOT_ESTABLISHED); this epoch is not established in
-     * another way (NOT_ESTABLISHED; in the same way: applies without change); the standbys are other data members (UNKNOWN_MEMBER,
-     * NOT_A_DATA_MEMBER) that commits may wait for (QUORUM_NOT_SAFE), and there are as many acknowledgements as the durability asks for (QUORUM_NOT_SAFE). Effect: V = S,
-     * q = |S| - k + 1; reservations of older epochs that were never reported are forgotten.
+     * Establishes the epoch with V = S and q = |S| - k + 1 (see {@link SyncReplication}), and drops the unreported
+     * timeline reservations of older epochs. The node must hold the lease in this epoch and must have been promoted in
+     * it (NOT_ESTABLISHED). The standbys must be other data members (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER) that are
+     * eligible as synchronous standbys, and the number of acknowledgements must match the durability mode
+     * (QUORUM_NOT_SAFE). Repeating the command changes nothing; establishing the epoch with different values is
+     * rejected (NOT_ESTABLISHED).
      */
     static Transition establish(ClusterState state, EstablishEpoch command) {
         Optional<Rejection> refusal = Guards.holdsLease(state, command.holder(), command.epoch())
@@ -58,13 +63,17 @@ final class SyncTransitions {
         return state.established().get().equals(next)
                 ? Transition.applied(state)
                 : Transition.rejected(
-                        state, Code.NOT_ESTABLISHED, "epoch " + command.epoch() + " is established otherwise already");
+                        state, Code.NOT_ESTABLISHED, "epoch " + command.epoch() + " has already been established with different values");
     }
 
     /**
-     * Guard: the node holds the lease in this epoch, which is established (NOT_ESTABLISHED), and knows the latest record (RECORDED_MEANWHILE); the members are other data members
-     * (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER), newcomers such that commits may wait for (QUORUM_NOT_SAFE), none of them recorded in another incarnation (QUORUM_NOT_SAFE: it has to leave first); and
-     * what PostgreSQL waits for meets both what is recorded and what is to be (QUORUM_NOT_SAFE). Effect: V and q, in the next revision.
+     * Records the new members (V) and number of promises (q) as the next revision. The node must hold the lease in this
+     * epoch, the epoch must be established (NOT_ESTABLISHED), and the command must name the latest revision
+     * (RECORDED_MEANWHILE). The members must be other data members (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER).
+     *
+     * <p>The command is rejected with QUORUM_NOT_SAFE if a new member is not eligible as a synchronous standby, if a
+     * member is recorded with a different incarnation (it must be removed first), or if the standbys that PostgreSQL
+     * waits for do not intersect both the current and the new election quorum.
      */
     static Transition record(ClusterState state, RecordSync command) {
         Optional<Rejection> refusal = Guards.holdsLease(state, command.holder(), command.epoch())
@@ -81,7 +90,10 @@ final class SyncTransitions {
                 .build());
     }
 
-    /** Whoever's promise counts from now on has WAL of this epoch: how those rank that have only older WAL does not matter any more. */
+    /**
+     * Returns the reservations of the given epoch and later ones. Every node whose promise counts from now on has WAL
+     * of this epoch, so the ranking of older timelines no longer matters.
+     */
     private static List<ReservedTimeline> since(Epoch epoch, List<ReservedTimeline> reserved) {
         return reserved.stream()
                 .filter(each -> each.epoch().compareTo(epoch) >= 0)
@@ -105,7 +117,7 @@ final class SyncTransitions {
         return revision == latest
                 ? Optional.empty()
                 : Guards.refuse(
-                        Code.RECORDED_MEANWHILE, "the record has revision " + latest + ", " + revision + " was seen");
+                        Code.RECORDED_MEANWHILE, "the synchronous replication record has revision " + latest + ", but the command expected " + revision);
     }
 
     private static Optional<Rejection> areOtherDataMembers(
@@ -124,16 +136,22 @@ final class SyncTransitions {
         return newcomers;
     }
 
-    /** An operator who was told that nothing rests on a node has its word. */
+    /**
+     * Checks that all given standbys are eligible as synchronous standbys. An operator must be able to trust a report
+     * that the cluster does not rely on a node.
+     */
     private static Optional<Rejection> areWaitedFor(ClusterState state, Set<NodeId> standbys) {
         return standbys.stream()
                 .filter(node ->
                         !Objects.requireNonNull(state.members().get(node)).isWaitedFor())
                 .findFirst()
-                .map(node -> new Rejection(Code.QUORUM_NOT_SAFE, "no commit may wait for " + node));
+                .map(node -> new Rejection(Code.QUORUM_NOT_SAFE, node + " is not eligible as a synchronous standby"));
     }
 
-    /** Fewer standbys than asked for are enough with QUORUM, none at all included; never with STRICT. */
+    /**
+     * Checks that the number of acknowledgements matches the durability mode. QUORUM allows fewer standbys than
+     * configured, or none at all, but STRICT does not.
+     */
     private static Optional<Rejection> isEnough(ClusterState state, EstablishEpoch command) {
         Durability durability = state.settings().durability();
         int asked = state.settings().acknowledgements();
@@ -148,9 +166,7 @@ final class SyncTransitions {
                 ? Optional.empty()
                 : Guards.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        command.acknowledgements() + " acknowledgements of "
-                                + command.standbys().keySet() + " do not make durability " + durability + " with "
-                                + asked);
+                        command.acknowledgements() + " acknowledgements from " + command.standbys().keySet() + " do not satisfy durability " + durability + " with " + asked + " configured acknowledgements");
     }
 
     private static Optional<Rejection> meets(ClusterState state, RecordSync command) {
@@ -158,7 +174,7 @@ final class SyncTransitions {
         boolean isQuorum = size == 0 ? command.promises() == 0 : command.promises() >= 1 && command.promises() <= size;
         if (!isQuorum) {
             return Guards.refuse(
-                    Code.QUORUM_NOT_SAFE, command.promises() + " promises of " + size + " members are no quorum");
+                    Code.QUORUM_NOT_SAFE, "invalid election quorum: " + command.promises() + " promises from " + size + " members");
         }
         SyncReplication recorded = state.established().orElseThrow();
         for (Map.Entry<NodeId, Incarnation> member : command.members().entrySet()) {
@@ -166,8 +182,7 @@ final class SyncTransitions {
             if (before != null && !before.equals(member.getValue())) {
                 return Guards.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        member.getKey() + " is recorded as " + before + " and has to leave before it counts as "
-                                + member.getValue());
+                        member.getKey() + " is recorded with incarnation " + before + " and must be removed from the synchronous replication record before it is added with incarnation " + member.getValue());
             }
         }
         return isSafe(recorded, recorded.changed(command.members(), command.promises()), command.inForce());
@@ -178,8 +193,6 @@ final class SyncTransitions {
                 ? Optional.empty()
                 : Guards.refuse(
                         Code.QUORUM_NOT_SAFE,
-                        inForce + " does not meet " + next.promises() + " promises of "
-                                + next.members().keySet() + " (recorded are " + recorded.promises() + " of "
-                                + recorded.members().keySet() + ")");
+                        "the commit quorum (" + inForce + ") does not intersect both the new election quorum (" + next.promises() + " of " + next.members().keySet() + ") and the recorded one (" + recorded.promises() + " of " + recorded.members().keySet() + ")");
     }
 }

@@ -1,9 +1,9 @@
 /**
- * The replicated state machine: state and command in, next state or rejection out.
+ * Implements the replicated state machine, which takes a state and a command and returns the next state or a rejection.
  *
- * <p>Pure: no clock, thread, randomness, IO or logging may be named here, and nothing may throw. It almost never changes, since
- * replicas of different versions must judge every command alike. Start reading at {@link
- * io.quorate.consensus.statemachine.ClusterStateMachine}.
+ * <p>The code must be deterministic: it must not use clocks, threads, randomness, I/O or logging, and it must not
+ * throw. It should rarely change, because replicas of different versions must handle every command identically. Start
+ * reading at {@link io.quorate.consensus.statemachine.ClusterStateMachine}.
  */
 @NullMarked
 package io.quorate.consensus.statemachine;

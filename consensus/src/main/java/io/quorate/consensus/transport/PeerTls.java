@@ -5,12 +5,13 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * How a voter shows the others who it is, and judges them.
+ * The TLS settings with which a voter authenticates itself and verifies other voters.
  *
- * @param key what this node shows, as the one who dials and as the one who is dialled
- * @param trust judges what others show; it alone, for no name or address is compared elsewhere
- * @param dialsTls false while some of the others still take plaintext only
- * @param takesPlaintext whether a connection that begins now may do without
+ * @param key provides this node's certificate and key, for both outgoing and incoming connections
+ * @param trust verifies the certificates of other voters; this is the only check, and no host name or address is
+ *     compared elsewhere
+ * @param dialsTls true if outgoing connections use TLS; false while some other voters still accept only plaintext
+ * @param takesPlaintext returns whether a new incoming connection may use plaintext
  */
 public record PeerTls(
         X509ExtendedKeyManager key, X509ExtendedTrustManager trust, boolean dialsTls, BooleanSupplier takesPlaintext) {}

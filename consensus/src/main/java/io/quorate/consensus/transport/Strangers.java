@@ -7,18 +7,23 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Who has connected to a port and not yet shown who it is, the eldest first. A handshake takes milliseconds: when there are too many of them, the
- * eldest has to go, and no node notices. Thread-safe.
+ * Limits the number of connections to a port that have not yet authenticated. When the limit is reached, the oldest
+ * such connection is closed. This does not affect cluster nodes, whose handshakes take only milliseconds. This class is
+ * thread-safe.
  */
 public final class Strangers {
-    /** How long one may stay. */
+    /** The maximum time that a connection may remain unauthenticated. */
     public static final Duration LONGEST = Duration.ofSeconds(10);
 
     static final int MOST = 50;
 
     private final Map<Object, Runnable> open = new LinkedHashMap<>();
 
-    /** @param end closes the connection; called at most once, on the thread of a later one */
+    /**
+     * Registers a new unauthenticated connection, and closes the oldest one if the limit is reached.
+     *
+     * @param end closes the connection; it is called at most once, on the thread that registers a later connection
+     */
     public void begun(Object connection, Runnable end) {
         add(connection, end).ifPresent(Runnable::run);
     }
@@ -38,7 +43,7 @@ public final class Strangers {
         return eldest;
     }
 
-    /** It has shown who it is, or is gone. Idempotent. */
+    /** Unregisters a connection that has authenticated or closed. This method is idempotent. */
     public void over(Object connection) {
         synchronized (open) {
             open.remove(connection);

@@ -1,4 +1,4 @@
-/** How connections between nodes are protected: what the log and the agents' own port have in common. */
+/** Contains the transport security code that the Raft port and the agent's API port share. */
 @NullMarked
 package io.quorate.consensus.transport;
 

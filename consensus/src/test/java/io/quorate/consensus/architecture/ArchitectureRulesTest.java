@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Shows that the rules notice what they are for. */
+/** Verifies that the architecture rules detect the violations that they are meant for. */
 class ArchitectureRulesTest {
     private static final String SAMPLES = "io.quorate.consensus.architecture.sample";
 

@@ -54,6 +54,6 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.quorate.proto..", "com.google.protobuf..")
-                .because("records meet the wire format at one border");
+                .because("records are converted to the wire format in one package only");
     }
 }

@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The rule for pure packages: values in, values out. It lists what is allowed, so that a library that nobody thought of is refused
- * as well: no clock, thread, randomness, IO, logging, Raft, RPC or database. {@link java.time.Duration} is a value and allowed.
+ * The ArchUnit rule for packages without side effects. It lists the allowed dependencies, so that any unforeseen
+ * library is rejected too. Clocks, threads, randomness, I/O, logging, Raft, RPC and databases are all forbidden.
+ * {@link java.time.Duration} is a value and is allowed.
  */
 public final class Purity {
     private static final String[] VALUE_PACKAGES = {
@@ -56,10 +57,10 @@ public final class Purity {
     private Purity() {}
 
     /**
-     * The rule for these packages, subpackages included.
+     * Returns the rule for the given packages, including their subpackages.
      *
-     * @param packages in ArchUnit's notation ({@code io.quorate.x..}); they may name each other
-     * @param alsoAllowed pure packages of other modules that they may name, in the same notation
+     * @param packages the packages in ArchUnit's notation ({@code io.quorate.x..}), which may depend on each other
+     * @param alsoAllowed pure packages of other modules that they may depend on, in the same notation
      */
     public static ArchRule pure(Collection<String> packages, Collection<String> alsoAllowed) {
         String[] pure = packages.toArray(String[]::new);
@@ -72,13 +73,13 @@ public final class Purity {
                 .resideInAnyPackage(pure)
                 .should()
                 .onlyDependOnClassesThat(ofBaseComponent(allowed))
-                .because("a pure package is values in, values out");
+                .because("a pure package only computes values from values");
         ArchRule calls = noClasses()
                 .that()
                 .resideInAnyPackage(pure)
                 .should()
                 .accessTargetWhere(isImpureCall())
-                .because("randomness comes in as a value");
+                .because("randomness must be passed in as a value");
         return CompositeArchRule.of(List.of(names, calls)).allowEmptyShould(false);
     }
 

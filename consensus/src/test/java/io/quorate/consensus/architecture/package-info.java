@@ -1,7 +1,7 @@
 /**
- * What may name what, checked on the compiled classes. {@link io.quorate.consensus.architecture.Purity} says what a pure package
- * is; the agent's tests use it too. The rules of this module are in {@code ArchitectureTest}; {@code sample} holds code that
- * breaks them, to see that they notice.
+ * Checks the dependencies between the compiled classes. {@link io.quorate.consensus.architecture.Purity} defines a pure
+ * package, and the agent's tests use it too. This module's rules are in {@code ArchitectureTest}, and {@code sample}
+ * contains code that violates them, to test the rules themselves.
  */
 @NullMarked
 package io.quorate.consensus.architecture;

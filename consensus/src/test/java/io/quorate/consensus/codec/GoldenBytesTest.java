@@ -17,8 +17,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * The bytes of every command and of a full state, as they lie in logs and snapshots of running clusters. {@code
- * -Dquorate.golden.write=true} writes the file anew: only for content that no release has written yet.
+ * Checks the serialized form of every command and of a full state, as stored in the Raft logs and snapshots of running
+ * clusters. {@code -Dquorate.golden.write=true} regenerates the file; use it only for content that no released version
+ * has written.
  */
 class GoldenBytesTest {
     private static final String FILE = "golden-bytes.txt";

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tries whatever the samples change of a member: something new that can be changed needs a sample, and no test. */
+/** Tests every member change in the command samples. A new changeable attribute needs only a sample, not a new test. */
 class MemberCodecTest {
     static List<ChangeMember> commands() {
         return CommandSamples.all().values().stream()
@@ -70,7 +70,7 @@ class MemberCodecTest {
         try {
             return part.getAccessor().invoke(of);
         } catch (ReflectiveOperationException e) {
-            throw new LinkageError(part + " cannot be read", e);
+            throw new LinkageError("could not read " + part, e);
         }
     }
 }

@@ -33,7 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** States that between them have every field set. */
+/** Sample cluster states that together set every field. */
 final class StateSamples {
     private StateSamples() {}
 

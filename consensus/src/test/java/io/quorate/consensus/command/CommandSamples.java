@@ -35,7 +35,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** At least one command of each kind, by a name that says what is special about it. */
+/** At least one sample command of each kind, keyed by a name that says what is special about it. */
 public final class CommandSamples {
     private static final Epoch NEXT = EPOCH.next();
     private static final List<Promise> PROMISES = List.of(
@@ -86,7 +86,7 @@ public final class CommandSamples {
         return samples;
     }
 
-    /** Another database system in the place of the one of all samples. */
+    /** Returns a replacement of the samples' database system by another one. */
     public static DatabaseReplacement replacement() {
         return new DatabaseReplacement(NODE_A, EPOCH, SYSTEM_IDENTIFIER, 0xF765_4321_0FED_CBA9L, 18, "ops@laptop");
     }
@@ -187,7 +187,7 @@ public final class CommandSamples {
                         NODE_B, EPOCH.next(), new Evidence.Promises(List.of(promise)), "doubted"));
     }
 
-    /** The records of a sealed interface, also those below another one. */
+    /** Returns all records that implement a sealed interface, including those of nested sealed interfaces. */
     public static Set<Class<?>> kindsOf(Class<?> sealed) {
         return Stream.of(sealed.getPermittedSubclasses())
                 .flatMap(kind -> kind.isSealed() ? kindsOf(kind).stream() : Stream.<Class<?>>of(kind))

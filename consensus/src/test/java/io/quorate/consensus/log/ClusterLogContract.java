@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link ClusterLog} does, whatever carries it. Extend it and say how three nodes are started. */
+/** The contract tests for every {@link ClusterLog} implementation. A subclass defines how three nodes are started. */
 public abstract class ClusterLogContract {
     protected static final List<NodeId> NODES = List.of(NODE_A, NODE_B, NODE_C);
 
@@ -44,7 +44,7 @@ public abstract class ClusterLogContract {
     private final Set<Thread> proposers = ConcurrentHashMap.newKeySet();
     private LogsUnderTest cluster;
 
-    /** Starts the logs of {@link #NODES}, with nothing in them. */
+    /** Starts empty logs for {@link #NODES}. */
     protected abstract LogsUnderTest start() throws Exception;
 
     @BeforeEach
@@ -233,7 +233,7 @@ public abstract class ClusterLogContract {
             answers.add(cluster.log(cutOff).propose(new ClusterCommand.PauseCluster("ops"), SHORT_DEADLINE));
         }
         for (CompletableFuture<ProposalOutcome> answer : answers) {
-            // Patience on top is the machine's, not the log's: an answer has to come by itself.
+            // The extra time only allows for a slow machine. The log must complete the future by itself.
             assertThat(get(answer, SHORT_DEADLINE.plus(cluster.patience())))
                     .isInstanceOfAny(ProposalOutcome.Unknown.class, ProposalOutcome.NotLeader.class);
         }
@@ -289,12 +289,12 @@ public abstract class ClusterLogContract {
         assertThat(log.leadership().isSelfReady()).isFalse();
     }
 
-    /** Looks at once, and often: what is in memory has happened by then. */
+    /** Returns a wait that polls immediately and often, so that in-memory logs pass without delay. */
     private ConditionFactory soon() {
         return await().atMost(cluster.patience()).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
     }
 
-    /** Proposes the first until it is decided, then the second; so the second is the one whose guard is asked. */
+    /** Applies the first command, then proposes the second until it is decided, and returns the second outcome. */
     private ProposalOutcome decided(ClusterCommand first, ClusterCommand second) throws Exception {
         apply(first);
         List<ProposalOutcome> outcomes = new ArrayList<>();
@@ -307,7 +307,9 @@ public abstract class ClusterLogContract {
         return outcomes.get(outcomes.size() - 1);
     }
 
-    /** What says nothing after a change of leader, which comes by itself on a busy machine, is tried again. */
+    /**
+     * Runs the check, and repeats it if the term changed meanwhile, which can happen spontaneously on a busy machine.
+     */
     private void inOneTerm(CheckOfLeader check) {
         soon().untilAsserted(() -> {
             NodeId leader = cluster.leader();
@@ -328,8 +330,9 @@ public abstract class ClusterLogContract {
     }
 
     /**
-     * Proposes through whoever leads until the command is decided. Leaders change under load, and an outcome that got lost may turn
-     * the second try into a refusal: its index will do as well, for the first try came before.
+     * Proposes the command through the current leader until it is decided, and returns its index. Leaders change under
+     * load, so a retry after a lost outcome may be rejected. The index of that rejection is good enough, because the
+     * first attempt came before it.
      */
     private long apply(List<NodeId> among, ClusterCommand command) {
         List<Long> indexes = new ArrayList<>();

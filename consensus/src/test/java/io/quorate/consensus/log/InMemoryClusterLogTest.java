@@ -1,6 +1,6 @@
 package io.quorate.consensus.log;
 
-/** {@link InMemoryLogs} under the contract. */
+/** Runs the contract tests against {@link InMemoryLogs}. */
 class InMemoryClusterLogTest extends ClusterLogContract {
     @Override
     protected LogsUnderTest start() {

@@ -14,15 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The logs of a whole cluster in one process, without network, files or elections: for tests and simulations. Nothing happens by
- * itself; a test says who leads, who is cut off, and what gets lost.
+ * The Raft logs of a whole cluster in one process, without network, files or elections, for tests and simulations.
+ * Nothing happens spontaneously: the test decides which node leads, which is isolated, and what is lost.
  *
- * <p>Unless a {@link #delay} is set, a command is applied on all reachable nodes before {@link ClusterLog#propose} returns. Listeners
- * are told on one thread for all nodes. Thread-safe; outcomes complete on the thread that settles them, holding no lock.
+ * <p>Unless a {@link #delay} is set, a command is applied on all reachable nodes before {@link ClusterLog#propose}
+ * returns. One thread notifies the listeners of all nodes. Thread-safe; outcomes complete on the thread that decides
+ * them, without a lock held.
  */
 public final class InMemoryLogs implements AutoCloseable {
 
-    /** Runs something later; a simulation brings one that counts its own time. */
+    /** Runs a task after a delay. A simulation supplies an implementation that uses simulated time. */
     public interface Timer {
         void after(Duration delay, Runnable task);
     }
@@ -37,7 +38,7 @@ public final class InMemoryLogs implements AutoCloseable {
     private Duration delay = Duration.ZERO;
     private boolean losesOutcomes;
 
-    /** Deadlines and delays pass in real time. */
+    /** Creates logs whose deadlines and delays use real time. */
     public InMemoryLogs(Collection<NodeId> nodes) {
         this(
                 nodes,
@@ -50,7 +51,7 @@ public final class InMemoryLogs implements AutoCloseable {
         nodes.forEach(node -> peers.put(node, new InMemoryPeer(this, node, listeners)));
     }
 
-    /** The node's log; another object after {@link #restart}. */
+    /** Returns the node's log, which is a new object after {@link #restart}. */
     public synchronized ClusterLog log(NodeId node) {
         return peer(node);
     }
@@ -59,15 +60,15 @@ public final class InMemoryLogs implements AutoCloseable {
         return peers.containsKey(node);
     }
 
-    /** The leader of the present term, if there is one that has not crashed. */
+    /** Returns the leader of the current term, unless there is none or it has crashed. */
     public synchronized Optional<NodeId> leader() {
         return leader;
     }
 
     /**
-     * Makes a node leader of the next term. Proposals of the former leader that have not been applied come to nothing.
+     * Makes a node the leader of the next term. Unapplied proposals of the previous leader are discarded.
      *
-     * @throws IllegalStateException if the node is down or reaches no majority
+     * @throws IllegalStateException if the node is down or cannot reach a majority
      */
     public void elect(NodeId node) {
         complete(() -> {
@@ -80,7 +81,10 @@ public final class InMemoryLogs implements AutoCloseable {
         });
     }
 
-    /** The reachable nodes lose their leader; nobody is elected. An isolated leader still believes in itself. */
+    /**
+     * Removes the leader of the reachable nodes without electing a new one. An isolated leader still considers itself
+     * the leader.
+     */
     public void noLeader() {
         complete(() -> {
             leader = Optional.empty();
@@ -89,14 +93,15 @@ public final class InMemoryLogs implements AutoCloseable {
     }
 
     /**
-     * Cuts a node off: it learns and applies nothing more. A leader goes on believing in itself, and what it is proposed waits; it is
-     * applied after {@link #heal} unless another was elected meanwhile.
+     * Isolates a node, so that it receives and applies nothing more. An isolated leader still considers itself the
+     * leader, and its proposals wait. They are applied after {@link #heal}, unless another leader was elected
+     * meanwhile.
      */
     public synchronized void isolate(NodeId node) {
         peer(node).isolate();
     }
 
-    /** As Raft has it after a while: an isolated node no longer believes in a leader. */
+    /** Makes an isolated node forget its leader, as Raft does after a timeout. */
     public void stepDown(NodeId node) {
         complete(() -> {
             peer(node).sees(new Leadership(term, Optional.empty(), false));
@@ -106,7 +111,7 @@ public final class InMemoryLogs implements AutoCloseable {
         });
     }
 
-    /** Ends every isolation; the nodes catch up, and what waited for a majority is applied. */
+    /** Ends all isolation. The nodes catch up, and proposals that were waiting for a majority are applied. */
     public void heal() {
         complete(() -> {
             peers.values().forEach(InMemoryPeer::reconnect);
@@ -114,12 +119,18 @@ public final class InMemoryLogs implements AutoCloseable {
         });
     }
 
-    /** The node's log dies inside its process: unhealthy, without a leader, for good. {@link #restart} brings another. */
+    /**
+     * Makes the node's log fail permanently, so that it is unhealthy and has no leader. {@link #restart} creates a new
+     * log.
+     */
     public void crash(NodeId node) {
         complete(() -> end(peer(node), "the log of " + node + " has crashed"));
     }
 
-    /** A new log for the node; it has everything that was committed as soon as it reaches the others. It stays cut off if it was. */
+    /**
+     * Creates a new log for the node, which catches up as soon as it reaches the others. An isolated node stays
+     * isolated.
+     */
     public void restart(NodeId node) {
         complete(() -> {
             InMemoryPeer former = peer(node);
@@ -133,17 +144,19 @@ public final class InMemoryLogs implements AutoCloseable {
         });
     }
 
-    /** From now on commands are applied as ever, but their proposers are told {@link ProposalOutcome.Unknown}. */
+    /**
+     * Makes all further proposals return {@link ProposalOutcome.Unknown}, although their commands are still applied.
+     */
     public synchronized void loseOutcomes() {
         losesOutcomes = true;
     }
 
-    /** Ends {@link #loseOutcomes}. */
+    /** Reverts {@link #loseOutcomes}. */
     public synchronized void deliverOutcomes() {
         losesOutcomes = false;
     }
 
-    /** Lets this time pass between a proposal and its application; zero applies at once. */
+    /** Sets the delay between a proposal and its application. With zero, commands are applied immediately. */
     public synchronized void delay(Duration between) {
         delay = between;
     }
@@ -201,7 +214,9 @@ public final class InMemoryLogs implements AutoCloseable {
         complete(() -> end(peer, "closed"));
     }
 
-    /** Changes something under the lock, settles what can be settled then, and answers without the lock. */
+    /**
+     * Makes a change and decides pending proposals under the lock, and then completes their futures without the lock.
+     */
     private void complete(Runnable change) {
         List<Runnable> answers = new ArrayList<>();
         synchronized (this) {

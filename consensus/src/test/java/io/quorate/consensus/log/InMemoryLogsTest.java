@@ -24,7 +24,7 @@ class InMemoryLogsTest {
     private static final ClusterCommand FOUND = new ClusterCommand.FoundCluster(
             "orders", List.of(data(NODE_A), data(NODE_B), data(NODE_C)), ClusterSettings.DEFAULT);
 
-    /** What was asked to run later, in order: time passes when a test says so. */
+    /** The scheduled tasks, in order. Time passes only when a test runs one of them. */
     private final Queue<Runnable> later = new ArrayDeque<>();
 
     private final InMemoryLogs logs =
@@ -98,7 +98,7 @@ class InMemoryLogsTest {
         logs.elect(NODE_B);
         assertThat(outcome).isCompletedWithValueMatching(ProposalOutcome.Unknown.class::isInstance);
         assertThat(logs.log(NODE_A).leadership().isSelfReady())
-                .as("it has not heard of the other")
+                .as("the isolated leader does not know of the new leader")
                 .isTrue();
         logs.heal();
         assertThat(logs.log(NODE_A).leadership()).isEqualTo(new Leadership(2, logs.leader(), false));

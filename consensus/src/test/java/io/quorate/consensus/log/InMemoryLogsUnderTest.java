@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Nobody stands for election by himself here: asking for a leader elects one. */
+/**
+ * Adapts {@link InMemoryLogs} to the contract tests. There are no spontaneous elections, so asking for a leader elects
+ * one.
+ */
 final class InMemoryLogsUnderTest implements LogsUnderTest {
     private final List<NodeId> nodes;
     private final InMemoryLogs logs;

@@ -13,7 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/** One node's log among {@link InMemoryLogs}, under whose lock everything is changed; what is read is volatile. */
+/**
+ * One node's log in {@link InMemoryLogs}. All changes are made under that object's lock, and fields that are read
+ * without it are volatile.
+ */
 final class InMemoryPeer implements ClusterLog {
     private final InMemoryLogs logs;
     private final NodeId id;
@@ -95,7 +98,7 @@ final class InMemoryPeer implements ClusterLog {
         isIsolated = false;
     }
 
-    /** Dies once: the first reason is the one that counts. */
+    /** Marks the log as dead. Only the first reason is kept. */
     void die(String reason) {
         if (!isDead()) {
             health = new LogHealth.Dead(reason);
@@ -111,12 +114,12 @@ final class InMemoryPeer implements ClusterLog {
         }
     }
 
-    /** What the last applied command came to; the proposer's answer. */
+    /** Returns the outcome of the last applied command, which is reported to its proposer. */
     ProposalOutcome lastOutcome() {
         return lastOutcome;
     }
 
-    /** Applies what it has not applied yet, if it can hear of it. */
+    /** Applies all committed commands that this node has not applied yet, if it is reachable. */
     void catchUp(List<ClusterCommand> committed) {
         while (isReachable() && applied.index() < committed.size()) {
             long index = applied.index() + 1;

@@ -8,7 +8,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread {@code log-listeners}. Changes that a listener has not been told yet become one call: nothing piles up. */
+/**
+ * Calls listeners on the thread {@code log-listeners}. Pending notifications for a listener are coalesced into one
+ * call, so they cannot pile up.
+ */
 final class ListenerThread implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerThread.class);
 

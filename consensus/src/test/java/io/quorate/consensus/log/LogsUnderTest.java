@@ -6,28 +6,37 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** Running logs of one cluster, and what a test may do to them; one adapter of {@link ClusterLog} brings one. */
+/**
+ * The running logs of one cluster, with the faults that a test can inject. Each {@link ClusterLog} adapter supplies an
+ * implementation.
+ */
 public interface LogsUnderTest extends AutoCloseable {
 
-    /** The logs that run, by node; after {@link #restart} another object stands for the node. */
+    /** Returns the running logs by node. A node has a new log object after {@link #restart}. */
     Map<NodeId, ClusterLog> logs();
 
-    /** Waits until one of these nodes leads and is ready, and says which; where nobody stands for election by himself, elects one. */
+    /**
+     * Waits until one of the given nodes is a ready leader, and returns it. An implementation without spontaneous
+     * elections elects one.
+     */
     NodeId leaderAmong(Collection<NodeId> nodes);
 
-    /** Cuts the node off from all others, in both directions; where nodes step down by time, that is still to come. */
+    /**
+     * Isolates the node from all others in both directions. If leaders step down after a timeout, this method does not
+     * wait for that.
+     */
     void isolate(NodeId node);
 
-    /** Ends every isolation. */
+    /** Ends all isolation. */
     void heal();
 
-    /** Stops the node and starts it again with what it has on disk. */
+    /** Stops the node and restarts it from its stored state. */
     void restart(NodeId node);
 
-    /** How long something that has to happen may take on a busy machine. */
+    /** Returns how long an expected event may take on a busy machine. */
     Duration patience();
 
-    /** What every node believes, for the message of a failed wait. */
+    /** Describes the state of every node, for the message of a failed wait. */
     String describe();
 
     @Override
@@ -36,7 +45,7 @@ public interface LogsUnderTest extends AutoCloseable {
     default ClusterLog log(NodeId node) {
         ClusterLog log = logs().get(node);
         if (log == null) {
-            throw new AssertionError(node + " does not run");
+            throw new AssertionError(node + " is not running");
         }
         return log;
     }

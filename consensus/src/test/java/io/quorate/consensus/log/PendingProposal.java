@@ -3,7 +3,10 @@ package io.quorate.consensus.log;
 import io.quorate.consensus.command.ClusterCommand;
 import java.util.concurrent.CompletableFuture;
 
-/** A command that a leader has taken and that may be applied or come to nothing. Guarded by its {@link InMemoryLogs}' lock. */
+/**
+ * A command that a leader has accepted, and that will be either applied or discarded. Guarded by the lock of its
+ * {@link InMemoryLogs}.
+ */
 final class PendingProposal {
     private final InMemoryPeer peer;
     private final long term;
@@ -33,7 +36,7 @@ final class PendingProposal {
         return outcome;
     }
 
-    /** Its delay has passed. */
+    /** Records that the proposal's delay has passed. */
     void arrive() {
         hasArrived = true;
     }
@@ -42,7 +45,7 @@ final class PendingProposal {
         return hasArrived;
     }
 
-    /** The first answer counts; never called with a lock held. */
+    /** Completes the outcome, unless it is already complete. Never called with a lock held. */
     void answer(ProposalOutcome answer) {
         outcome.complete(answer);
     }

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** States to start tests from. What differs from {@link #healthy} is said with {@link ClusterState#change}. */
+/** Cluster states for tests. To derive a variant of {@link #healthy}, use {@link ClusterState#change}. */
 public final class ClusterStates {
     public static final NodeId NODE_A = new NodeId("node-a");
     public static final NodeId NODE_B = new NodeId("node-b");
@@ -19,11 +19,13 @@ public final class ClusterStates {
 
     private ClusterStates() {}
 
-    /** An election needs no promise that counts: it goes by positions, and the loss is bounded. */
+    /**
+     * Asynchronous durability: an election needs no quorum of promises, chooses by WAL position, and bounds the loss.
+     */
     public static final ClusterSettings ASYNC = new ClusterSettings(
             Duration.ofSeconds(6), Duration.ofSeconds(1), Duration.ofSeconds(1), Durability.ASYNC, 1, 16L << 20);
 
-    /** Three data members, never granted; asynchronous. */
+    /** Returns a new asynchronous cluster with three data members, in which no lease was ever granted. */
     public static ClusterState founded() {
         return ClusterState.EMPTY
                 .change()
@@ -33,7 +35,10 @@ public final class ClusterStates {
                 .build();
     }
 
-    /** Three data members; node-a is primary in epoch 1 on timeline 2, has renewed five times, and its WAL ends at 0/3000000. */
+    /**
+     * Returns a cluster with three data members, in which node-a is the primary in epoch 1 on timeline 2, has renewed
+     * five times, and has WAL up to 0/3000000.
+     */
     public static ClusterState healthy() {
         Promotion promotion = new Promotion(EPOCH, 1, NODE_A, TIMELINE, new Timeline(1), FORK, "first primary", 0);
         Lease lease = new Lease(
@@ -49,7 +54,10 @@ public final class ClusterStates {
                 .build();
     }
 
-    /** The same with quorum durability and one acknowledgement: node-b and node-c were the standbys of epoch 1. */
+    /**
+     * Returns the given state with quorum durability and one acknowledgement, and with node-b and node-c as the
+     * standbys of epoch 1.
+     */
     public static ClusterState quorum(ClusterState state) {
         Map<NodeId, Incarnation> standbys = Map.of(NODE_B, incarnation(NODE_B), NODE_C, incarnation(NODE_C));
         return state.change()
@@ -58,7 +66,7 @@ public final class ClusterStates {
                 .build();
     }
 
-    /** {@link #healthy} with quorum durability and eager failover. */
+    /** Returns {@link #healthy} with quorum durability and eager failover. */
     public static ClusterState eager() {
         return quorum(healthy())
                 .change()
@@ -67,28 +75,30 @@ public final class ClusterStates {
                 .build();
     }
 
-    /** {@link #eager} with its lease doubted, after five renewals. */
+    /** Returns {@link #eager} with the lease holder suspected after five renewals. */
     public static ClusterState doubted() {
         return eager().change().lease(healthy().lease().map(Lease::doubted)).build();
     }
 
-    /** What node-a has established in epoch 1. */
+    /** Returns the synchronous replication state that node-a established in epoch 1. */
     public static SyncReplication established(Map<NodeId, Incarnation> standbys, int acknowledgements) {
         return SyncReplication.established(EPOCH, NODE_A, incarnation(NODE_A), standbys, acknowledgements);
     }
 
-    /** The first life of a node's data directory. */
+    /** Returns the first incarnation of a node's data directory. */
     public static Incarnation incarnation(NodeId node) {
         return incarnation(node, 1);
     }
 
-    /** A later life of it, counted from 1. */
+    /** Returns the given incarnation of a node's data directory, counted from 1. */
     public static Incarnation incarnation(NodeId node, int number) {
         return new Incarnation(
                 String.format(Locale.ROOT, "%08x%08x", node.name().hashCode(), number));
     }
 
-    /** {@link #healthy} after the lease of epoch 1 ran out; the last renewal saw the WAL end at 0/3000000. */
+    /**
+     * Returns {@link #healthy} after the lease of epoch 1 has expired. The last renewal reported WAL up to 0/3000000.
+     */
     public static ClusterState expired() {
         return vacant(new Vacancy(
                 EPOCH,
@@ -101,7 +111,7 @@ public final class ClusterStates {
                 Optional.empty()));
     }
 
-    /** {@link #healthy} after node-a released: its WAL ends at 0/3000100 for good. */
+    /** Returns {@link #healthy} after node-a has released the lease, with its final WAL position 0/3000100. */
     public static ClusterState released() {
         return vacant(new Vacancy(
                 EPOCH,
@@ -128,7 +138,7 @@ public final class ClusterStates {
                 .build();
     }
 
-    /** {@link #healthy} with an operator's wish for node-b under way. */
+    /** Returns {@link #healthy} with a switchover or failover to node-b in progress. */
     public static ClusterState switchingOver(Switchover.Kind kind) {
         return healthy()
                 .change()
@@ -137,7 +147,7 @@ public final class ClusterStates {
                 .build();
     }
 
-    /** {@link #healthy} without its lease. */
+    /** Returns {@link #healthy} without a lease. */
     public static ClusterState vacant(Vacancy vacancy) {
         return healthy()
                 .change()
@@ -150,7 +160,10 @@ public final class ClusterStates {
         return new Member(id, MemberKind.DATA, id + ":7000", id + ":7001", id + ":5432", Member.DEFAULT_PRIORITY, 1);
     }
 
-    /** Asked for; it is when nothing rests on the node. */
+    /**
+     * Returns a member for which maintenance has been requested. Maintenance begins once the cluster no longer depends
+     * on the node.
+     */
     public static Member inMaintenance(NodeId id) {
         return Member.Change.of(id).withMaintenance(true).appliedTo(data(id));
     }
@@ -159,7 +172,7 @@ public final class ClusterStates {
         return new Member(id, MemberKind.WITNESS, id + ":7000", id + ":7001", "", 0, 1);
     }
 
-    /** On the timeline of {@link #healthy}. */
+    /** Returns a position on the timeline of {@link #healthy}. */
     public static WalPosition position(String lsn) {
         return position(TIMELINE.number(), lsn);
     }

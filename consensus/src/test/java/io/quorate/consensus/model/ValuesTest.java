@@ -35,7 +35,7 @@ class ValuesTest {
         Lsn greatest = Lsn.parse("FFFFFFFF/FFFFFFFF");
         assertThat(greatest.isAfter(least)).isTrue();
         assertThat(least.bytesSince(greatest)).isZero();
-        assertThat(greatest.bytesSince(least)).as("more than a long can say").isEqualTo(Long.MAX_VALUE);
+        assertThat(greatest.bytesSince(least)).as("the difference exceeds the range of a long").isEqualTo(Long.MAX_VALUE);
         assertThat(Lsn.parse("1/0").bytesSince(Lsn.parse("0/FFFFFFFF"))).isEqualTo(1);
     }
 
@@ -139,7 +139,7 @@ class ValuesTest {
                         "promotions", ClusterState.MAX_HISTORY,
                         "departed nodes", ClusterState.MAX_DEPARTED,
                         "versions of settings", ClusterState.MAX_SETTINGS_VERSIONS))
-                .as("nodes of different versions would come to different states")
+                .as("nodes of different versions would reach different states")
                 .isEqualTo(Map.of(
                         "characters of settings", 16_000,
                         "characters of a decision's text", 500,

@@ -11,7 +11,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class WalHistoryTest {
-    /** Timeline 1 -> 2 at 0/2000000 (epoch 1) -> 3 at 0/3000000 (epoch 2) -> 5 at 0/4000000 (epoch 3, 4 came to nothing). */
+    /**
+     * Timeline 1 forks to 2 at 0/2000000 (epoch 1), to 3 at 0/3000000 (epoch 2), and to 5 at 0/4000000 (epoch 3;
+     * timeline 4 was abandoned).
+     */
     private static final WalHistory HISTORY = new WalHistory(
             List.of(
                     promotion(1, NODE_A, 2, 1, "0/2000000"),
@@ -41,7 +44,7 @@ class WalHistoryTest {
                 .as("reserved, not reported")
                 .isEqualTo(new Epoch(4));
         assertThat(HISTORY.epochOf(new Timeline(1))).as("before the records").isEqualTo(Epoch.NONE);
-        assertThat(HISTORY.epochOf(new Timeline(9))).as("nobody's").isEqualTo(Epoch.NONE);
+        assertThat(HISTORY.epochOf(new Timeline(9))).as("never reserved").isEqualTo(Epoch.NONE);
     }
 
     @Test

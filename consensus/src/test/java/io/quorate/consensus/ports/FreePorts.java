@@ -10,20 +10,23 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
 /**
- * TCP ports of loopback on which nobody listens. Random ones from a range that Linux leaves alone: a port that the kernel chose (port 0)
- * and that was given back may at any moment become the near end of somebody's outgoing connection, and then cannot be listened on.
- * Within a process no port is given out twice, and each of up to four JVMs of a build has its own part of the range, so that tests may run
- * side by side.
+ * Finds free TCP ports on the loopback interface. It picks random ports outside the ephemeral range of Linux, because a
+ * port that the kernel assigned (port 0) and that was released may at any time become the source port of an outgoing
+ * connection. No port is returned twice within a process, and each of up to four JVMs of a build has its own part of
+ * the range, so that tests can run in parallel.
  */
 public final class FreePorts {
     private static final int ATTEMPTS = 100;
     private static final int PARTS = 4;
     private static final int PART = 5_500;
 
-    /** A number that the build fails to give ends the tests: else all JVMs would share a part, and now and then a port. */
+    /**
+     * The number of this JVM in the build. An invalid value fails the tests, because otherwise all JVMs would share one
+     * part of the range, and occasionally a port.
+     */
     private static final int FORK = Integer.parseInt(System.getProperty("quorate.fork", "1"));
 
-    /** Linux takes the ports of outgoing connections from 32768 on (ip_local_port_range in ip(7)). */
+    /** The lowest port of this JVM. Linux assigns ephemeral ports from 32768 upwards (ip_local_port_range in ip(7)). */
     private static final int LOW = 10_000 + FORK % PARTS * PART;
 
     private static final int HIGH = LOW + PART;
@@ -32,12 +35,12 @@ public final class FreePorts {
 
     private FreePorts() {}
 
-    /** One port. */
+    /** Returns one free port. */
     public static int next() {
         return baseOf(0);
     }
 
-    /** A number such that the sums with each of these distances, none of them negative, are free ports. */
+    /** Returns a base number such that adding each of the given non-negative offsets yields a free port. */
     public static synchronized int baseOf(int... distances) {
         int furthest = Arrays.stream(distances).max().orElseThrow();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
@@ -49,8 +52,7 @@ public final class FreePorts {
                 return base;
             }
         }
-        throw new AssertionError(ATTEMPTS + " random bases from " + LOW + " to " + (HIGH - furthest)
-                + " were tried, and none has free ports at all distances of " + Arrays.toString(distances));
+        throw new AssertionError("tried " + ATTEMPTS + " random bases from " + LOW + " to " + (HIGH - furthest) + ", but none has free ports at all of the offsets " + Arrays.toString(distances));
     }
 
     private static boolean isFree(int port) {

@@ -1,6 +1,7 @@
 /**
- * Ports for tests, of every module, in which something is told a port before it listens there, or listens there again: PostgreSQL, a
- * Raft peer, an agent that is restarted. What may choose its own port asks for port 0 and keeps it.
+ * Allocates ports for the tests of all modules in which a process needs its port before it listens, or listens on it
+ * again: PostgreSQL, a Raft peer, or a restarted agent. A server that can choose its own port should use port 0
+ * instead.
  */
 @NullMarked
 package io.quorate.consensus.ports;

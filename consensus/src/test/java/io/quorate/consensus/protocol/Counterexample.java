@@ -7,15 +7,18 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The states on the way to a violation, as TLC prints them: one block each, a line {@code /\ variable = value} for each variable. */
+/**
+ * The states that lead to a violation, as TLC prints them: one block per state, with a line {@code /\ variable = value}
+ * for each variable.
+ */
 record Counterexample(List<State> states) {
     private static final Pattern HEAD = Pattern.compile("State \\d+: <(\\w+).*");
     private static final Pattern VALUE = Pattern.compile("/\\\\ (\\w+) = (.*)");
     private static final Pattern WORD = Pattern.compile("\"[^\"]*\"|\\{[^}]*}|[^,\\s]+");
 
-    /** What led here, and what is so now. */
+    /** One state, with the action that led to it and the values of the variables. */
     record State(String action, Map<String, String> values) {
-        /** The tuple {@code <<a, "promises epoch", 2>>} as a sentence. */
+        /** Formats a tuple such as {@code <<a, "promises epoch", 2>>} as a sentence. */
         String sentence() {
             String tuple = value("step").replaceAll("^<<|>>$", "").strip();
             List<String> words = new ArrayList<>();
@@ -46,14 +49,14 @@ record Counterexample(List<State> states) {
                 variable = value.group(1);
                 last(states).values().put(variable, value.group(2));
             } else if (!variable.isEmpty()) {
-                // A value that is too long for one line.
+                // This continues a value that is too long for one line.
                 last(states).values().merge(variable, line, (before, more) -> before + " " + more);
             }
         }
         return new Counterexample(List.copyOf(states));
     }
 
-    /** One line for each step: its number, the action of the model, and what it does. */
+    /** Returns one line per step, with its number, the action of the model and a description. */
     String story() {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < states.size(); i++) {

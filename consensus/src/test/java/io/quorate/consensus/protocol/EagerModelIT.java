@@ -18,7 +18,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** As {@link ProtocolModelIT}, with eager failover. No verdict is recorded: TLC is asked each time. */
+/**
+ * Checks the model like {@link ProtocolModelIT}, with eager failover. No verdict is recorded, so TLC runs every time.
+ */
 @Tag("slow")
 class EagerModelIT {
     private static final Logger log = LoggerFactory.getLogger(EagerModelIT.class);
@@ -29,7 +31,7 @@ class EagerModelIT {
     private static final String TAKEN_BACK = "a promise binds no more";
     private static final String LOST = "NoAcknowledgedWriteIsLost";
 
-    /** Each with what it has to reach. */
+    /** The configurations, each with the situations that it must reach. */
     private static final Map<String, Set<String>> CONFIGURATIONS = Map.of(
             "Sets.cfg", Set.of(GRANT, TAKEN_BACK, "a doubted lease runs out", "a write is acknowledged alone"),
             "Lives.cfg", Set.of(GRANT, TAKEN_BACK, "a data directory is replaced", "a standby is rewound"),
@@ -37,7 +39,7 @@ class EagerModelIT {
             "Epochs.cfg", Set.of(GRANT, TAKEN_BACK, "a write is acknowledged in epoch 3"),
             "Time.cfg", Set.of(GRANT, TAKEN_BACK, "a renewal ends a doubt", "a renewal takes a later deadline away"));
 
-    /** Each with the invariant that convicts it. */
+    /** The broken variants, each with the invariant that detects it. */
     private static final Map<String, String> BROKEN = Map.of(
             "no-numbers", LOST,
             "taken-back-early", LOST,

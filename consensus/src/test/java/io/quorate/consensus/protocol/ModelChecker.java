@@ -9,20 +9,22 @@ import java.util.concurrent.TimeUnit;
 import tlc2.TLC;
 
 /**
- * Runs TLC on the model in a process of its own: it ends the process that it runs in, and needs a heap of its own.
+ * Runs TLC on the model in a separate process, because TLC exits its JVM and needs its own heap.
  *
  * @param model the directory of {@code Quorate.tla}
- * @param scratch for what TLC leaves behind
- * @param limit for one run
+ * @param scratch the directory for TLC's temporary files
+ * @param limit the time limit of one run
  */
 record ModelChecker(Path model, Path scratch, Duration limit) {
-    /** For a run that looks at every state. */
+    /** The number of workers for a run that explores every state. */
     static final int WORKERS = Integer.getInteger("model.workers", 2);
 
     /**
-     * @param config relative to the model's directory
-     * @param workers with one, states are searched in the same order every time, so the counterexample is always the same
-     * @throws AssertionError when TLC has not ended within the limit
+     * Runs TLC with the given configuration.
+     *
+     * @param config the configuration file, relative to the model's directory
+     * @param workers the number of workers; with one, the search order and so the counterexample are deterministic
+     * @throws AssertionError if TLC does not finish within the limit
      */
     Verdict check(String config, int workers) throws IOException, InterruptedException {
         Path work = Files.createTempDirectory(scratch, "tlc");
@@ -37,19 +39,18 @@ record ModelChecker(Path model, Path scratch, Duration limit) {
             hasEnded = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
         } finally {
             if (!hasEnded) {
-                // Gone before the scratch directory is.
+                // Wait for the process to exit before the scratch directory is deleted.
                 process.destroyForcibly().waitFor(10, TimeUnit.SECONDS);
             }
         }
         List<String> lines = Files.readAllLines(output);
         if (!hasEnded) {
-            throw new AssertionError("TLC has not ended " + config + " within " + limit + ":\n"
-                    + String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size())));
+            throw new AssertionError("TLC did not finish " + config + " within " + limit + ":\n" + String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size())));
         }
         return Verdict.read(config, lines);
     }
 
-    /** TLC itself. */
+    /** Returns the path of the TLC jar. */
     static Path jar() {
         return Path.of(
                 TLC.class.getProtectionDomain().getCodeSource().getLocation().getPath());
@@ -60,7 +61,7 @@ record ModelChecker(Path model, Path scratch, Duration limit) {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx" + System.getProperty("model.heap", "1g"),
                 "-XX:+UseParallelGC",
-                // Where TLC unpacks the modules that come with it.
+                // TLC unpacks its standard modules here.
                 "-Djava.io.tmpdir=" + work,
                 "-cp",
                 jar().toString(),

@@ -14,12 +14,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The last verdict on the model, kept in a file: what TLC said, and the checksum of all that this depends on. As long as that is the
- * same, TLC would say the same again, and need not be asked.
+ * The last verdict on the model, stored in a file with TLC's results and a checksum of all inputs. While the checksum
+ * is unchanged, TLC would give the same results and need not run.
  *
  * @param model the directory of {@code Quorate.tla}
- * @param judges the directory of the classes that run TLC and know what it should say
- * @param checker the jar of TLC
+ * @param judges the directory of the classes that run TLC and define the expected results
+ * @param checker the TLC jar
  */
 record ModelRecord(Path model, Path judges, Path checker) {
     private static final String CHECKSUM = "inputs: ";
@@ -28,7 +28,10 @@ record ModelRecord(Path model, Path judges, Path checker) {
         return model.resolve("verdict.txt");
     }
 
-    /** Is the verdict known, with these very inputs? Not if the file is damaged, or a mixture of two. */
+    /**
+     * Returns true if a verdict is recorded for exactly the current inputs. A corrupt file, or a merge of two records,
+     * does not match.
+     */
     boolean fits() throws IOException {
         return Files.exists(file())
                 && Files.readAllLines(file()).stream()
@@ -37,19 +40,30 @@ record ModelRecord(Path model, Path judges, Path checker) {
                         .equals(List.of(CHECKSUM + inputs()));
     }
 
-    /** @param inputs as they were before TLC read them */
+    /**
+     * Writes the record.
+     *
+     * @param inputs the checksum of the inputs from before TLC read them
+     */
     void write(String inputs, Map<String, String> verdicts) throws IOException {
         Files.writeString(file(), text(inputs, verdicts));
     }
 
-    /** @param verdicts by what TLC was asked */
+    /**
+     * Returns the content of the record.
+     *
+     * @param verdicts the results, keyed by the configuration that TLC checked
+     */
     static String text(String inputs, Map<String, String> verdicts) {
         StringBuilder text = new StringBuilder(CHECKSUM + inputs + "\n");
         new TreeMap<>(verdicts).forEach((question, answer) -> text.append(question + ": " + answer + "\n"));
         return text.toString();
     }
 
-    /** One checksum of everything: with one for each file, the merge of two records would fit a model that nobody has checked. */
+    /**
+     * Returns one checksum of all inputs. With one per file, the merge of two records could match a model that was
+     * never checked.
+     */
     String inputs() throws IOException {
         MessageDigest digest = sha256();
         for (Path directory : List.of(model, judges)) {
@@ -81,14 +95,16 @@ record ModelRecord(Path model, Path judges, Path checker) {
         return directory.relativize(file).toString().replace('\\', '/');
     }
 
-    /** Git writes other line ends on other systems; neither TLC nor the compiler tells them apart. */
+    /**
+     * Normalizes line endings, which Git changes on other systems and which neither TLC nor the compiler distinguishes.
+     */
     private static byte[] withUnixLines(byte[] content) {
         return new String(content, StandardCharsets.ISO_8859_1)
                 .replace("\r\n", "\n")
                 .getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    /** With its length, so that nothing can move from one file to the next. */
+    /** Adds a file with its length, so that content cannot move between files without changing the checksum. */
     private static void add(MessageDigest digest, String name, byte[] content) {
         digest.update((name + "\n" + content.length + "\n").getBytes(StandardCharsets.UTF_8));
         digest.update(content);
@@ -98,7 +114,7 @@ record ModelRecord(Path model, Path judges, Path checker) {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available, although every JDK must support it", e);
         }
     }
 }

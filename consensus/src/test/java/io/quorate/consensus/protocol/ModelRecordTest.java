@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When TLC is spared, tried with a copy of the real model. */
+/** Tests when a TLC run can be skipped, using a copy of the real model. */
 class ModelRecordTest {
     @TempDir
     Path folder;

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The model of the protocol holds, and is no empty word: what it should reach is reached, and whoever leaves a part out is convicted.
- * TLC runs unless the verdict is recorded ({@link ModelRecord}), and whenever somebody asks for it: by the name of this class, or by one
- * of the settings in {@code model/README.md}.
+ * Checks that the protocol model holds and is not vacuous: it reaches the expected situations, and every variant that
+ * lacks a part is detected. TLC runs unless the verdict is recorded ({@link ModelRecord}), and always when it is
+ * requested by the name of this class or by one of the settings in {@code model/README.md}.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 class ProtocolModelIT {
@@ -41,7 +41,7 @@ class ProtocolModelIT {
     static final ModelRecord RECORD = new ModelRecord(
             MODEL, Path.of("src", "test", "java", "io", "quorate", "consensus", "protocol"), ModelChecker.jar());
 
-    /** The small configurations, with what each of them has to reach. */
+    /** The small configurations, each with the situations that it must reach. */
     private static final Map<String, Set<String>> SMALL = Map.of(
             "Small.cfg",
             Set.of(
@@ -68,7 +68,7 @@ class ProtocolModelIT {
                     "a renewal takes a later deadline away",
                     "a primary is promoted after a lease has run out"));
 
-    /** Each broken variant, with the invariant that convicts it. */
+    /** The broken variants, each with the invariant that detects it. */
     private static final Map<String, String> BROKEN = Map.ofEntries(
             Map.entry("no-guard", "AtMostOneWritable"),
             Map.entry("no-margin", "AtMostOneWritable"),
@@ -84,7 +84,9 @@ class ProtocolModelIT {
             Map.entry("no-fresh-proof", "NoAcknowledgedWriteIsLost"),
             Map.entry("widened-first", "NoAcknowledgedWriteIsLost"));
 
-    /** The other invariants, each with a variant that violates it as well: none of them holds whatever happens. */
+    /**
+     * The other invariants, each with a variant that also violates it, which shows that none of them is trivially true.
+     */
     private static final Map<String, String> ALSO_VIOLATED = Map.of(
             "NoAcknowledgementAfterALaterEpoch", "no-promise",
             "PromotedOnlyWithEnoughPromises", "no-promise",
@@ -94,7 +96,7 @@ class ProtocolModelIT {
 
     private final String inputs = RECORD.inputs();
 
-    /** The verdict, so that TLC is spared; never if somebody has asked for a run. */
+    /** Whether the verdict is recorded, so that TLC need not run. This is false if a run was requested explicitly. */
     private final boolean isKnown = System.getProperty("it.test") == null
             && !REWRITES_VERDICT
             && !REWRITES_TRACES
@@ -121,11 +123,11 @@ class ProtocolModelIT {
             RECORD.write(inputs, asExpected);
         } else if (isWhole && RECORD.fits()) {
             assertThat(RECORD.file())
-                    .as("TLC says the same each time; no run of it has written this record")
+                    .as("TLC is deterministic, so this record cannot have come from a TLC run")
                     .content()
                     .isEqualToNormalizingNewlines(ModelRecord.text(inputs, asExpected));
         } else if (isWhole) {
-            log.warn("this verdict is not recorded, so that each build asks TLC again: see consensus/model/README.md");
+            log.warn("this verdict is not recorded, so every build runs TLC again: see consensus/model/README.md");
         }
     }
 
@@ -213,13 +215,13 @@ class ProtocolModelIT {
     }
 
     private Verdict check(String config, int workers) throws IOException, InterruptedException {
-        assumeFalse(isKnown, "TLC has already judged this very model: " + RECORD.file());
+        assumeFalse(isKnown, "TLC has already checked this exact model: " + RECORD.file());
         Verdict verdict = new ModelChecker(MODEL, scratch, LIMIT).check(config, workers);
         log.atInfo().log(verdict.toString());
         return verdict;
     }
 
-    /** The comment at the beginning of the configuration. */
+    /** Returns the comment at the start of the configuration, which describes what the variant lacks. */
     static String lacking(Path variant) throws IOException {
         return Files.readAllLines(variant).stream()
                 .filter(line -> line.startsWith("\\* "))

@@ -10,17 +10,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What TLC said of one configuration.
+ * The result of TLC for one configuration.
  *
- * @param isWhole every state was looked at, and nothing is violated
+ * @param isWhole whether every state was explored without a violation
  * @param violated the invariant that does not hold
- * @param generated states, the same ones counted each time
- * @param distinct different states; with those equal that differ in the names of nodes alone
- * @param depth the longest way to a state that was looked at, in steps
- * @param time as TLC prints it
- * @param reached what the model says it has seen
- * @param trace the way to the violation, empty without one
- * @param output all lines
+ * @param generated the number of generated states, including duplicates
+ * @param distinct the number of distinct states; states that differ only in node names count as one
+ * @param depth the length in steps of the longest path to an explored state
+ * @param time the run time, as TLC prints it
+ * @param reached the situations that the model reports as reached
+ * @param trace the path to the violation; empty if there is none
+ * @param output all lines of the output
  */
 record Verdict(
         String config,
@@ -63,7 +63,7 @@ record Verdict(
         return config + ": " + figures() + ", " + time;
     }
 
-    /** What is the same each time. */
+    /** Returns the deterministic part of the result. */
     String figures() {
         return String.format(
                 Locale.ROOT,

@@ -1,6 +1,7 @@
 /**
- * Runs the model of the protocol ({@code consensus/model}) in the model checker TLC: that it holds as it is, and that each variant that
- * lacks a part of it is convicted. Start reading at {@code ProtocolModelIT}; what is modelled stands in {@code model/README.md}.
+ * Runs the protocol model ({@code consensus/model}) in the TLC model checker, to check that it holds and that each
+ * variant that lacks a part is detected. Start reading at {@code ProtocolModelIT}. {@code model/README.md} describes
+ * what is modelled.
  */
 @NullMarked
 package io.quorate.consensus.protocol;

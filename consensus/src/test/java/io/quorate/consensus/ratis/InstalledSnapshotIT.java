@@ -19,7 +19,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a leader has sent has to outlast a loss of power: the log that it stands for is gone. Is skipped where no disk can be mounted. */
+/**
+ * Tests that a snapshot from the leader survives a power loss, because the log that it replaces is gone. The test is
+ * skipped where no disk can be mounted.
+ */
 class InstalledSnapshotIT {
     @TempDir
     static Path root;

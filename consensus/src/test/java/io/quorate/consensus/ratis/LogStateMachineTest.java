@@ -28,7 +28,7 @@ class LogStateMachineTest {
     @TempDir
     Path directory;
 
-    /** Ratis does both at once: one on the thread that applies, one on that of the leader's call. */
+    /** Ratis can do both concurrently: one on the apply thread, and one on the thread of the leader's call. */
     @Test
     void a_snapshot_that_replaces_one_of_a_later_format_is_of_that_format_however_close_they_come() throws Exception {
         for (int i = 0; i < ATTEMPTS; i++) {
@@ -81,7 +81,7 @@ class LogStateMachineTest {
         return machine;
     }
 
-    /** Of its server the state machine asks for nothing but the name. */
+    /** Returns a stub server, because the state machine needs only its name. */
     private static RaftServer named() {
         return (RaftServer) Proxy.newProxyInstance(
                 RaftServer.class.getClassLoader(),

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OverdueSegmentsTest {
     private static final int ENTRIES = 20;
     private static final int FILE_HEADER = 8;
-    /** 2 MiB as a variable-length integer: more than Ratis takes. */
+    /** 2 MiB as a variable-length integer, which is more than Ratis accepts for an entry. */
     private static final byte[] LENGTH_OF_NO_ENTRY = {(byte) 0x80, (byte) 0x80, (byte) 0x80, 0x01};
 
     @TempDir

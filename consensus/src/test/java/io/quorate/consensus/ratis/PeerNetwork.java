@@ -19,14 +19,14 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Disturbs the real gRPC between peers of one process: a message over a cut line vanishes in silence before its receiver sees
- * it, as in a network that drops packets. A stream that lost a message is broken off once the line works again.
+ * Injects faults into the real gRPC traffic between peers in one process. A message on a partitioned link is dropped
+ * silently before its receiver sees it. A stream that has lost a message is aborted once the link works again.
  */
 final class PeerNetwork {
     private final Set<Line> cut = ConcurrentHashMap.newKeySet();
     private final Map<NodeId, Duration> delays = new ConcurrentHashMap<>();
 
-    /** Between the two, both ways. */
+    /** Partitions the two nodes from each other, in both directions. */
     void cut(NodeId one, NodeId other) {
         cut.add(new Line(one, other));
         cut.add(new Line(other, one));
@@ -37,12 +37,12 @@ final class PeerNetwork {
         delays.clear();
     }
 
-    /** Every message to the node takes so much longer. */
+    /** Delays every message to the node by the given time. */
     void slowDown(NodeId receiver, Duration delay) {
         delays.put(receiver, delay);
     }
 
-    /** What the receiver's server is wrapped into. */
+    /** Returns the customizer that installs the fault injection in the receiver's server. */
     GrpcServices.Customizer at(NodeId receiver) {
         return (builder, types) -> builder.intercept(new ReceivingEnd(receiver));
     }
@@ -109,7 +109,7 @@ final class PeerNetwork {
         if (message instanceof RaftProtos.StartLeaderElectionRequestProto start) {
             return node(start.getServerRequest());
         }
-        throw new IllegalStateException("a message that nobody sends here: " + message.getClass());
+        throw new IllegalStateException("unexpected message type: " + message.getClass());
     }
 
     private static NodeId node(RaftProtos.RaftRpcRequestProto request) {

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A file system of its own in a file, which can lose power: what was not flushed by then is gone. Takes root and loop devices. */
+/**
+ * A file system in an image file that can simulate a power loss, which discards all unflushed writes. It requires root
+ * and loop devices.
+ */
 final class PowerlessDisk implements AutoCloseable {
     private static final Duration LONGEST_COMMAND = Duration.ofSeconds(30);
 
@@ -25,7 +28,7 @@ final class PowerlessDisk implements AutoCloseable {
         this.mount = mount;
     }
 
-    /** Why there can be none here. */
+    /** Returns the reason why such a disk is not available on this machine, if any. */
     static Optional<String> obstacle() {
         if (!"root".equals(System.getProperty("user.name"))) {
             return Optional.of("only root can mount a disk");
@@ -46,7 +49,7 @@ final class PowerlessDisk implements AutoCloseable {
         return disk;
     }
 
-    /** Moves a directory onto this disk; it is found where it was. */
+    /** Moves a directory onto this disk, and leaves a symbolic link at its old path. */
     void take(Path directory) throws IOException {
         Path here = mount.resolve(directory.getFileName());
         require("cp", "-a", directory.toString(), here.toString());
@@ -55,12 +58,14 @@ final class PowerlessDisk implements AutoCloseable {
         Files.createSymbolicLink(directory, here);
     }
 
-    /** Every write fails from now on. (ext4 knows the shutdown of XFS, and does not flush its journal then.) */
+    /**
+     * Makes every write fail from now on. ext4 supports the XFS shutdown request, and does not flush its journal then.
+     */
     void losePower() {
         require("xfs_io", "-x", "-c", "shutdown", mount.toString());
     }
 
-    /** As after the next start of the machine; whoever had a file open has to have closed it, or does so soon. */
+    /** Remounts the disk, as after a reboot. All files must be closed already, or be closed soon. */
     void getPowerBack() {
         unmount();
         mount();

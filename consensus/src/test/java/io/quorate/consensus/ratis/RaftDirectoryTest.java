@@ -131,7 +131,7 @@ class RaftDirectoryTest {
         assertThat(directory.isUnused()).isFalse();
         assertThat(directory.hasNeverRun()).isFalse();
         directory.begin();
-        assertThat(directory.hasNeverRun()).as("what is there stays").isFalse();
+        assertThat(directory.hasNeverRun()).as("an existing log is kept").isFalse();
     }
 
     @Test
@@ -148,7 +148,7 @@ class RaftDirectoryTest {
         assertThat(directory.groupDirectory()).doesNotExist();
     }
 
-    /** As Ratis leaves it when it is ended between two renames. */
+    /** Ratis leaves this state if it is killed between two renames. */
     @Test
     void a_snapshot_that_was_put_aside_for_another_one_is_put_back() throws Exception {
         directory.begin();
@@ -167,7 +167,7 @@ class RaftDirectoryTest {
         assertThat(own).hasContent("state");
     }
 
-    /** Broken off while it was made, here or by Ratis itself in an older release. */
+    /** The creation was interrupted, either in this class or in Ratis under an older version. */
     @Test
     void a_beginning_that_was_broken_off_is_made_again() throws Exception {
         Path unfinished = Files.createDirectories(directory.path().resolve("beginning/current"));
@@ -192,14 +192,14 @@ class RaftDirectoryTest {
         assertThat(log.resolve("log_inprogress_0")).hasContent("entries");
     }
 
-    /** After a loss of power the metadata may be older than the node's last vote. */
+    /** After a power loss, the metadata may be older than the node's last vote. */
     @Test
     void a_server_whose_machine_was_lost_under_it_comes_back_in_a_term_in_which_it_cannot_have_voted()
             throws Exception {
         Path group = directory.groupDirectory();
         writeMetadata("term=7\nvotedFor=node-a.1\n");
         LostVotes.passOver(group, "boot-1");
-        assertThat(metadata()).as("an older release ended in order").contains("term=7");
+        assertThat(metadata()).as("an older version shut down cleanly").contains("term=7");
 
         Files.createFile(group.resolve("in_use.lock"));
         LostVotes.passOver(group, "boot-1");
@@ -211,7 +211,7 @@ class RaftDirectoryTest {
 
         LostVotes.keep(group);
         LostVotes.passOver(group, "boot-3");
-        assertThat(metadata()).as("ended in order").contains("term=1007");
+        assertThat(metadata()).as("shut down cleanly").contains("term=1007");
     }
 
     private String metadata() throws IOException {
@@ -227,7 +227,7 @@ class RaftDirectoryTest {
     void whether_a_server_uses_it_is_told_also_where_nobody_can_write() throws Exception {
         Path lock = Files.createDirectories(directory.groupDirectory()).resolve("in_use.lock");
         Files.copy(Path.of("/bin/sleep"), lock);
-        // Nobody can write to a program that runs.
+        // A running executable cannot be opened for writing.
         Process busy = new ProcessBuilder(lock.toString(), "600").start();
         try {
             assertThat(directory.isInUse()).isFalse();

@@ -16,11 +16,11 @@ import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A Raft server whose close takes as long as somebody lets it. */
+/** Tests closing a Raft server whose {@code close} blocks until the test releases it. */
 @Timeout(20)
 class RaftEndTest {
     private final CountDownLatch isQuiet = new CountDownLatch(1);
-    /** One look more than would be enough to return. */
+    /** Counts one more poll than would be needed to return. */
     private final CountDownLatch looks = new CountDownLatch(2);
 
     private final CountDownLatch looksAfterwards = new CountDownLatch(2);

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real peers under the contract. */
+/** Runs the contract tests against three real Ratis peers. */
 public class RatisClusterLogContractIT extends ClusterLogContract {
     @TempDir
     static Path root;

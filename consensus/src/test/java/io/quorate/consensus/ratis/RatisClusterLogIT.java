@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real peers, real sockets, real files: what happens to the log when nodes and lines fail. */
+/** Tests the Raft log with real peers, sockets and files, while nodes and network links fail. */
 class RatisClusterLogIT {
 
     @TempDir
@@ -140,7 +140,7 @@ class RatisClusterLogIT {
         NodeId gone = nodes.other(nodes.awaitLeader());
         nodes.stop(gone);
 
-        // The call to it fails at once in some of these, and after a moment in others.
+        // In some attempts the call to the stopped node fails immediately, and in others after a delay.
         for (int attempt = 0; attempt < 20; attempt++) {
             assertThat(nodes.log(nodes.awaitLeader())
                             .transferLeadership(gone, Duration.ofMillis(10))
@@ -155,7 +155,7 @@ class RatisClusterLogIT {
         NodeId first = nodes.awaitLeader();
         NodeId next = nodes.other(first);
         nodes.isolate(next);
-        // One that lags is waited for.
+        // Make the target lag, so that the transfer has to wait for it.
         nodes.apply(RENEWAL);
         NodeId leader = nodes.leaderAmong(List.of(first, nodes.other(first, next)));
         CompletableFuture<Boolean> move = nodes.log(leader).transferLeadership(next, DEADLINE);

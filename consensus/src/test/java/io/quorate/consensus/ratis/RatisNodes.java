@@ -32,15 +32,18 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
 
-/** Several real peers in this process, on loopback, each with its directory; they can be stopped, started and cut off. */
+/**
+ * Several real Ratis peers in this process, on the loopback interface, each with its own directory. They can be
+ * stopped, started and partitioned.
+ */
 public final class RatisNodes implements LogsUnderTest {
-    /** For whatever should happen; generous, because the machine may be busy. */
+    /** The timeout for any expected event. It is generous, because the machine may be busy. */
     static final Duration PATIENCE = Duration.ofSeconds(40);
 
-    /** Of one proposal. */
+    /** The deadline of one proposal. */
     static final Duration DEADLINE = Duration.ofSeconds(5);
 
-    /** Quick elections, and no write that a test has not asked for. */
+    /** A tuning with fast elections and no idle writes. */
     static final RaftTuning TUNING = RaftTuning.DEFAULT
             .withElectionTimeouts(Duration.ofMillis(300), Duration.ofMillis(600))
             .withIdleWriteInterval(Duration.ofHours(1));
@@ -48,12 +51,12 @@ public final class RatisNodes implements LogsUnderTest {
     private static final int SNAPSHOT_THRESHOLD = 50;
     private static final int SEGMENT_BYTES = 64 << 10;
 
-    /** See {@link #writeBeyondSnapshots}. */
+    /** A tuning that purges the log early; see {@link #writeBeyondSnapshots}. */
     static final RaftTuning SOON_PURGED = TUNING.withLogBounds(SNAPSHOT_THRESHOLD, SEGMENT_BYTES);
 
     static final List<NodeId> NODES = List.of(NODE_A, NODE_B, NODE_C);
 
-    /** Of the lease that node-a holds in a cluster that was {@link #founded}. */
+    /** A renewal of the lease that node-a holds in a cluster from {@link #founded}. */
     static final ClusterCommand RENEWAL =
             new ClusterCommand.RenewLease(NODE_A, new Epoch(1), Optional.empty(), Optional.empty());
 
@@ -72,13 +75,17 @@ public final class RatisNodes implements LogsUnderTest {
     private final Path root;
     private final RaftTuning tuning;
 
-    /** @param root for the directories of many clusters */
+    /**
+     * Creates an empty set of peers.
+     *
+     * @param root the parent directory, which many clusters can share
+     */
     RatisNodes(Path root, RaftTuning tuning) {
         this.root = root;
         this.tuning = tuning;
     }
 
-    /** The {@link #NODES} run, know of their cluster, and node-a holds its lease. */
+    /** Returns the running {@link #NODES} with a bootstrapped cluster in which node-a holds the lease. */
     static RatisNodes founded(Path root, RaftTuning tuning) throws LogStartException {
         RatisNodes nodes = new RatisNodes(root, tuning).startAll(NODES);
         nodes.apply(FOUNDING);
@@ -87,7 +94,10 @@ public final class RatisNodes implements LogsUnderTest {
         return nodes;
     }
 
-    /** Somebody else may take a port between choosing and listening: then all get new ones, before anything was written. */
+    /**
+     * Starts the nodes. If another process takes a port between choosing and binding it, all nodes get new ports before
+     * anything is written.
+     */
     RatisNodes startAll(Collection<NodeId> nodes) throws LogStartException {
         for (int attempt = 1; ; attempt++) {
             chooseSettings(nodes, attempt);
@@ -106,7 +116,10 @@ public final class RatisNodes implements LogsUnderTest {
         }
     }
 
-    /** Starts a node that is to be taken in; returns the address under which it has to be recorded, its own if it had one. */
+    /**
+     * Starts a node that is to be added, and returns the address to record for it. A known node keeps its previous
+     * address.
+     */
     String startNew(NodeId node, int incarnation) throws LogStartException {
         int port = Optional.ofNullable(settings.get(node))
                 .map(RatisSettings::listenPort)
@@ -132,7 +145,7 @@ public final class RatisNodes implements LogsUnderTest {
         Optional.ofNullable(running.remove(node)).ifPresent(RatisClusterLog::close);
     }
 
-    /** As a crash looks to the others: silence first. */
+    /** Stops a node as a crash would appear to the others, by going silent first. */
     void kill(NodeId node) {
         isolate(node);
         stop(node);
@@ -170,7 +183,7 @@ public final class RatisNodes implements LogsUnderTest {
 
     @Override
     public RatisClusterLog log(NodeId node) {
-        return Optional.ofNullable(running.get(node)).orElseThrow(() -> new AssertionError(node + " does not run"));
+        return Optional.ofNullable(running.get(node)).orElseThrow(() -> new AssertionError(node + " is not running"));
     }
 
     String address(NodeId node) {
@@ -207,7 +220,10 @@ public final class RatisNodes implements LogsUnderTest {
         return leaders.get(0);
     }
 
-    /** Proposes through whoever leads, as often as it takes: only for commands that may be applied more than once. */
+    /**
+     * Proposes the command through the current leader until it is applied. Use this only for commands that may be
+     * applied more than once.
+     */
     long apply(ClusterCommand command) {
         List<ProposalOutcome> outcomes = new ArrayList<>();
         soon().untilAsserted(() -> {
@@ -223,7 +239,10 @@ public final class RatisNodes implements LogsUnderTest {
         return log(node).propose(command, DEADLINE).get(DEADLINE.toSeconds() + 5, TimeUnit.SECONDS);
     }
 
-    /** With {@link #SOON_PURGED} nobody keeps what a node that is down lacks: some segments of commands, each refused, and in the log all the same. */
+    /**
+     * Writes several segments of commands, which are rejected but still logged. With {@link #SOON_PURGED}, no node then
+     * keeps the entries that a stopped node lacks.
+     */
     void writeBeyondSnapshots() throws Exception {
         ClusterCommand refused = new ClusterCommand.EndSwitchover(1, false, "x".repeat(1000));
         for (int written = 0; written < 4 * SEGMENT_BYTES; written += 1000) {
@@ -262,18 +281,18 @@ public final class RatisNodes implements LogsUnderTest {
         return text.toString();
     }
 
-    /** All at once: each takes some seconds. */
+    /** Stops all nodes in parallel, because each takes a few seconds. */
     void stopAll() {
         closeInBackground().forEach(CompletableFuture::join);
     }
 
-    /** Does not wait: Ratis takes two seconds of rest for every server; see {@link #awaitClosed}. */
+    /** Closes the nodes without waiting, because Ratis pauses for two seconds per server; see {@link #awaitClosed}. */
     @Override
     public void close() {
         CLOSING.addAll(closeInBackground());
     }
 
-    /** Waits for whatever earlier tests have closed; to be called before their directories are deleted. */
+    /** Waits for the nodes that earlier tests have closed. Call this before their directories are deleted. */
     static void awaitClosed() {
         for (CompletableFuture<Void> closing = CLOSING.poll(); closing != null; closing = CLOSING.poll()) {
             closing.join();
@@ -288,7 +307,7 @@ public final class RatisNodes implements LogsUnderTest {
         return closing;
     }
 
-    /** What holds already costs no time. */
+    /** Returns a poller without an initial delay, so that a condition that already holds costs no time. */
     private static ConditionFactory soon() {
         return await().pollDelay(Duration.ZERO).pollInterval(POLL).atMost(PATIENCE);
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What lies on disk: that it stays small, and what happens when it is torn, damaged or gone. */
+/** Tests the Raft storage on disk: its size stays bounded, and torn, corrupt or missing files are handled. */
 class RatisStorageIT {
     private static final int SNAPSHOT_THRESHOLD = 200;
     private static final int SEGMENT_BYTES = 64 << 10;
@@ -150,7 +150,7 @@ class RatisStorageIT {
         NodeId lost = nodes.other(nodes.awaitLeader());
         nodes.stop(lost);
         Path group = nodes.settings(lost).raftDirectory().groupDirectory();
-        assertThat(group.resolve("in_use.lock")).as("ended in order").doesNotExist();
+        assertThat(group.resolve("in_use.lock")).as("lock file after a clean shutdown").doesNotExist();
         RatisNodes.awaitClosed();
         Files.writeString(group.resolve("last-run"), "another boot");
         Files.write(group.resolve("in_use.lock"), new byte[0]);
@@ -214,7 +214,7 @@ class RatisStorageIT {
         nodes.apply(RENEWAL);
     }
 
-    /** Keeps so many under way that the disk is not waited for one by one. */
+    /** Renews the lease repeatedly, with many proposals in flight so that they share disk flushes. */
     private void renew(int times) throws Exception {
         NodeId leader = nodes.awaitLeader();
         Queue<CompletableFuture<ProposalOutcome>> underWay = new ArrayDeque<>();
@@ -251,7 +251,7 @@ class RatisStorageIT {
         }
     }
 
-    /** The file is longer than what is written in it: the rest is zeros. */
+    /** Truncates the written part of a segment. The file is preallocated, so it ends with zeros. */
     private static void cutLastBytes(Path segment, int count) throws IOException {
         byte[] content = Files.readAllBytes(segment);
         int end = content.length;
@@ -277,7 +277,7 @@ class RatisStorageIT {
         }
     }
 
-    /** A file that Ratis has just purged takes no space. */
+    /** Returns the file's size, or 0 if Ratis has just purged it. */
     private static long size(Path file) {
         try {
             return Files.size(file);
@@ -296,7 +296,7 @@ class RatisStorageIT {
         }
     }
 
-    /** No thread that would keep the process alive. */
+    /** Waits until the node has no thread left that would keep the process alive. */
     private static void awaitNoThreadOf(NodeId node) {
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What keeps an older agent from a log that it would not understand: the latest snapshot, whoever has made it. */
+/**
+ * Tests that the latest snapshot, whether taken locally or received from the leader, locks out older agents that could
+ * not interpret the Raft log.
+ */
 class StoredFormatIT {
     private static final int LATEST = ClusterState.FORMAT_VERSION;
 

@@ -40,7 +40,8 @@ class SubmissionsTest {
     void a_submission_that_blocks_holds_up_no_deadline_and_what_came_too_late_is_not_submitted() throws Exception {
         AtomicBoolean wasSubmitted = new AtomicBoolean();
         AtomicBoolean isBlocking = new AtomicBoolean();
-        // On a busy machine the deadline may pass before its turn comes: then it has blocked nobody yet.
+        // On a busy machine the deadline may pass before the submission runs, so repeat until it has blocked the
+        // thread.
         while (!isBlocking.get()) {
             CompletableFuture<String> blocked = submissions.ask(SHORT, reason -> reason, answer -> {
                 isBlocking.set(true);

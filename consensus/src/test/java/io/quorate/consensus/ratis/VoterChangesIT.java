@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who is recorded as a member becomes a voter, and who is no member any more stops being one. */
+/** Tests that an added member becomes a Raft voter, and that a removed member stops being one. */
 class VoterChangesIT {
     private static final Epoch EPOCH = new Epoch(1);
     private static final ClusterCommand RENEWAL =
@@ -69,7 +69,7 @@ class VoterChangesIT {
         NodeId next = nodes.leaderAmong(List.of(NODE_A, NODE_B, NODE_C));
 
         assertThat(next).isNotEqualTo(WITNESS);
-        // Of four voters the two that are left would be no majority.
+        // Wait for the removal, because the two nodes left running would not be a majority of four voters.
         awaitVoters(next, 3);
         nodes.stop(WITNESS);
         nodes.stop(NODE_B);
@@ -94,13 +94,16 @@ class VoterChangesIT {
         nodes.apply(new ClusterCommand.AddMember(witnessUnder(2), Optional.of(WITNESS), "ops"));
 
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
-        // A newcomer has the entries before it has its vote.
+        // A new member receives the log entries before it becomes a voter.
         awaitVoters(NODE_A, 3);
         nodes.stop(NODE_B);
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
     }
 
-    /** The old process would answer for the new one, be counted as a voter, and never vote. */
+    /**
+     * Without the identity check, the old process would respond on behalf of the new one, be counted as a voter, and
+     * never vote.
+     */
     @Test
     void a_node_that_runs_under_its_old_identity_is_not_taken_for_the_new_one() throws Exception {
         lead(NODE_A);
@@ -111,7 +114,7 @@ class VoterChangesIT {
         awaitQuiet(2);
     }
 
-    /** With one of three down, the two that stay would have to decide together, and one of them is the one that is down. */
+    /** The removal would leave two voters that must both agree, and one of them is down. */
     @Test
     void nobody_is_removed_while_those_that_stay_are_no_majority() throws Exception {
         lead(NODE_A);
@@ -121,7 +124,10 @@ class VoterChangesIT {
         awaitQuiet(3);
     }
 
-    /** Long enough for the leader to notice who is silent, and to change the voters if it would. */
+    /**
+     * Checks that the number of voters stays the same for long enough that the leader could detect a silent voter and
+     * make a change.
+     */
     private void awaitQuiet(int voters) {
         await().during(Duration.ofSeconds(5))
                 .atMost(RatisNodes.PATIENCE)

@@ -10,10 +10,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The System V segment of a PostgreSQL server. That of a killed one stays until a server starts in the same directory, and so for ever if the
- * directory is removed. A machine has 4096 of them; when all are taken, no PostgreSQL starts there.
+ * The System V shared memory segment of a PostgreSQL server. The segment of a killed server remains until another
+ * server starts in the same directory, so it leaks if that directory is removed. A machine has 4096 segments, and
+ * PostgreSQL cannot start when all are in use.
  *
- * @param creator the pid of the server: ids are used again, and a lock file may be old
+ * @param creator the process ID of the server; it is needed because segment IDs are reused and a lock file may be stale
  */
 public record SharedSegment(String id, String creator) {
     private static final Path ALL = Path.of("/proc/sysvipc/shm");
@@ -22,12 +23,14 @@ public record SharedSegment(String id, String creator) {
     private static final int ATTACHED_COLUMN = 6;
 
     private static final String LOCK_FILE = "postmaster.pid";
-    /** It has the key and the id (PostgreSQL's src/include/utils/pidfile.h). */
+    /**
+     * The line of the lock file that contains the segment's key and ID (see src/include/utils/pidfile.h in PostgreSQL).
+     */
     private static final int SEGMENT_LINE = 6;
 
     private static final int MOST_SECONDS = 30;
 
-    /** The one that the lock file in this data directory names. */
+    /** Returns the segment that the lock file in this data directory names. */
     public static Optional<SharedSegment> of(Path dataDirectory) throws IOException {
         Path file = dataDirectory.resolve(LOCK_FILE);
         List<String> lines =
@@ -35,12 +38,12 @@ public record SharedSegment(String id, String creator) {
         if (lines.size() <= SEGMENT_LINE) {
             return Optional.empty();
         }
-        // The pid of a server for one person has a sign.
+        // A server in single-user mode writes its process ID as a negative number.
         String pid = lines.get(0).strip().replace("-", "");
         return words(lines.get(SEGMENT_LINE)).stream().skip(1).findFirst().map(id -> new SharedSegment(id, pid));
     }
 
-    /** Removes those of all killed servers in or below a directory that is about to be removed. */
+    /** Removes the segments of all killed servers in or below a directory that is about to be deleted. */
     public static void releaseBelow(Path directory) throws IOException {
         List<Path> lockFiles;
         try (Stream<Path> tree = Files.walk(directory)) {
@@ -76,7 +79,7 @@ public record SharedSegment(String id, String creator) {
         ipcrm.onExit().orTimeout(MOST_SECONDS, TimeUnit.SECONDS).join();
         if (exists()) {
             throw new IOException(
-                    this + " stays: " + new String(ipcrm.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+                    "could not remove " + this + ": " + new String(ipcrm.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 

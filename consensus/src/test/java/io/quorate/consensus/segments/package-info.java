@@ -1,4 +1,4 @@
-/** Shared memory that the servers of tests leave on the machine, for the tests of every module. */
+/** Cleans up the shared memory that test servers leave on the machine. The tests of every module use this package. */
 @NullMarked
 package io.quorate.consensus.segments;
 

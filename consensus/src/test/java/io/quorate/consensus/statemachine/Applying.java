@@ -7,11 +7,11 @@ import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
 
-/** Applies commands and says at once what came of it. */
+/** Applies commands to the state machine and asserts their outcome. */
 final class Applying {
     private Applying() {}
 
-    /** The state after these commands, each of which has to be applied. */
+    /** Asserts that each command is applied, and returns the resulting state. */
     static ClusterState applied(ClusterState state, ClusterCommand... commands) {
         ClusterState next = state;
         for (ClusterCommand command : commands) {
@@ -22,7 +22,7 @@ final class Applying {
         return next;
     }
 
-    /** The command has to be refused for this reason, and to change nothing. */
+    /** Asserts that the command is rejected with the given code and leaves the state unchanged. */
     static void refused(ClusterState state, ClusterCommand command, Rejection.Code code) {
         Transition transition = ClusterStateMachine.apply(state, command);
         assertThat(transition.rejection().map(Rejection::code))

@@ -64,7 +64,7 @@ class GrantEvidenceTest {
                 holder, state.lastEpoch().next(), new Evidence.OperatorChoice(id, of(state, promises)), "operator");
     }
 
-    /** Given in the vacancy of this state. */
+    /** Returns the promises with the epoch of this state's next election. */
     private static List<Promise> of(ClusterState state, Promise... promises) {
         return Arrays.stream(promises)
                 .map(each -> new Promise(
@@ -168,7 +168,7 @@ class GrantEvidenceTest {
 
     @Test
     void a_grantee_that_left_the_line_lacks_everything_since_the_fork_however_far_it_went() {
-        // Epoch 2 forked at 0/3000000 and wrote 96 MB; node-a's own line went further than that.
+        // Epoch 2 forked at 0/3000000 and wrote 96 MB. The diverged timeline of node-a extends further than that.
         ClusterState far = twoEpochs("0/9000000");
         refused(far, grant(far, NODE_A, at(NODE_A, position(2, "0/A000000"))), Code.BEHIND_EVIDENCE);
         ClusterState near = twoEpochs("0/3000400");
@@ -184,7 +184,8 @@ class GrantEvidenceTest {
 
     @Test
     void a_promotion_that_was_not_reported_does_not_stop_the_failover() {
-        // node-b promoted and renewed, and was lost before its report: no fork is recorded for timeline 3.
+        // node-b was promoted and renewed the lease, but failed before it reported the promotion, so no fork is
+        // recorded for timeline 3.
         Epoch second = EPOCH.next();
         ClusterState state = applied(
                 expired(),
@@ -268,7 +269,8 @@ class GrantEvidenceTest {
     @Test
     void wal_of_a_promotion_that_was_never_reported_belongs_to_its_epoch_also_when_numbers_were_reserved_since() {
         Epoch second = EPOCH.next();
-        // node-b, on promises of both standbys, may have been promoted to timeline 3; node-a reserves 4 in epoch 3.
+        // node-b was elected with the promises of both standbys and may have been promoted to timeline 3. Then node-a
+        // reserves timeline 4 in epoch 3.
         ClusterState state = applied(
                 quorum(expired()),
                 grant(quorum(expired()), NODE_B, at(NODE_B, "0/3000000"), at(NODE_C, "0/2000000")),
@@ -299,14 +301,14 @@ class GrantEvidenceTest {
 
     @Test
     void the_last_holder_needs_nobodys_promise_but_its_own_also_when_its_epoch_was_not_established() {
-        // node-b was chosen for epoch 2 on enough promises, and was lost before it could admit anybody; the others are
-        // cloned since.
+        // node-b was elected for epoch 2 with enough promises, and failed before it accepted clients. The other nodes
+        // have been cloned since.
         ClusterState state = lostBeforeItWasEstablished();
         Promise later = at(NODE_B, position(3, "0/3000400"));
         applied(state, grant(state, NODE_B, later));
         Promise cloned = new Promise(NODE_B, later.position(), incarnation(NODE_B, 2), later.epoch());
         refused(state, grant(state, NODE_B, cloned), Code.TOO_FEW_PROMISES);
-        // The directory is that of a backup, and has kept its life.
+        // The data directory was restored from a backup and has kept its incarnation.
         refused(state, grant(state, NODE_B, at(NODE_B, "0/2FFFF00")), Code.TOO_FEW_PROMISES);
     }
 
@@ -356,13 +358,16 @@ class GrantEvidenceTest {
 
     @Test
     void an_epoch_that_was_not_established_leaves_the_promises_of_the_one_before_in_force() {
-        // node-b was promoted in epoch 2, and was lost before it could admit anybody.
+        // node-b was promoted in epoch 2, and failed before it accepted clients.
         ClusterState state = quorum(twoEpochs("0/3000400"));
         refused(state, grant(state, NODE_C, at(NODE_C, "0/3000000")), Code.TOO_FEW_PROMISES);
         applied(state, grant(state, NODE_C, at(NODE_C, "0/3000000"), at(NODE_A, "0/3000000")));
     }
 
-    /** node-b was chosen for epoch 2 on enough promises, and was lost before it could admit anybody. */
+    /**
+     * Returns the state in which node-b was elected for epoch 2 with enough promises, and failed before it accepted
+     * clients.
+     */
     private static ClusterState lostBeforeItWasEstablished() {
         return twoEpochs(quorum(expired()), "0/3000400", at(NODE_B, "0/3000000"), at(NODE_C, "0/2000000"));
     }
@@ -391,7 +396,10 @@ class GrantEvidenceTest {
         return expired().change().vacancy(Optional.of(vacancy)).build();
     }
 
-    /** node-b was primary in epoch 2 on timeline 3, forked at 0/3000000, and was lost at this LSN. */
+    /**
+     * Returns the state in which node-b was primary in epoch 2 on timeline 3, forked at 0/3000000, and failed at the
+     * given LSN.
+     */
     private static ClusterState twoEpochs(String end) {
         return twoEpochs(expired(), end, at(NODE_B, "0/3000000"));
     }

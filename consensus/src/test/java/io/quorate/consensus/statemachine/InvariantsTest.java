@@ -51,7 +51,10 @@ class InvariantsTest {
                 .anySatisfy(each -> assertThat(each).contains(sentence));
     }
 
-    /** A state with the history of {@link io.quorate.consensus.model.ClusterStates#healthy} and one entry more. */
+    /**
+     * Returns a state with the history of {@link io.quorate.consensus.model.ClusterStates#healthy} and one additional
+     * promotion.
+     */
     private static StateBuilder with(Promotion promotion) {
         List<Promotion> history = new ArrayList<>(healthy().history());
         history.add(promotion);

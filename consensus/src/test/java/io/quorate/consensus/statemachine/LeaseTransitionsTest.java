@@ -85,7 +85,7 @@ class LeaseTransitionsTest {
         ClusterState away = applied(latest(healthy()), renewFor(5, 30));
         assertThat(lease(away).duration()).isEqualTo(Duration.ofSeconds(30));
         assertThat(lease(applied(away, renew())).duration())
-                .as("the holder may still count on the long one")
+                .as("the holder may still rely on the extended duration")
                 .isEqualTo(Duration.ofSeconds(30));
         assertThat(lease(applied(away, renewFor(6, 6))).duration()).isEqualTo(Duration.ofSeconds(6));
     }
@@ -94,7 +94,7 @@ class LeaseTransitionsTest {
     void a_renewal_for_less_than_the_one_before_and_more_than_usual_is_no_fault_of_the_log() {
         ClusterState away = applied(latest(healthy()), renewFor(5, 30));
         assertThat(ClusterStateMachine.apply(away, renewFor(6, 20)).breaksInvariant())
-                .as("every node that applies this fences")
+                .as("a broken invariant would fence every node that applies this command")
                 .isFalse();
     }
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 class MemberTransitionsTest {
     private static final NodeId NODE_D = new NodeId("node-d");
 
-    /** Only the promise of node-b counts, beside the holder's. */
+    /** Returns a state in which only the promises of node-b and of the lease holder count. */
     private static ClusterState withoutC() {
         ClusterState state = quorum(healthy());
         SyncReplication recorded = state.established().orElseThrow();
@@ -173,7 +173,7 @@ class MemberTransitionsTest {
         refused(withoutC(), maintenance(NODE_A, true), Code.LEASE_IS_HELD);
         refused(switchingOver(Switchover.Kind.SWITCHOVER), maintenance(NODE_B, true), Code.SWITCHOVER_PENDING);
         assertThat(applied(expired(), maintenance(NODE_A, true)).isInMaintenance(NODE_A))
-                .as("the last holder may be the only one that has everything")
+                .as("the last holder may be the only node that has all writes")
                 .isFalse();
     }
 

@@ -183,7 +183,10 @@ class QuorumRecoveryTest {
                 NODE_B, state.lastEpoch().next(), new Evidence.OperatorChoice(1, List.of(promises)), "operator");
     }
 
-    /** On timeline 3 node-b was promoted, acknowledged what it had recovered, and was lost before it could report. */
+    /**
+     * node-b was promoted onto timeline 3, acknowledged what it had recovered, and failed before it could report the
+     * promotion.
+     */
     @Test
     void wal_on_a_timeline_that_has_been_forgotten_ranks_with_the_one_below_it() {
         ClusterState last = quorum(expired())

@@ -40,7 +40,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Commands that a cluster might propose: mostly what fits the state, often a little beside it. */
+/**
+ * Generates random commands that a cluster might propose. Most are valid for the state, and many are slightly wrong.
+ */
 final class RandomCommands {
     private static final List<NodeId> NODES = List.of(NODE_A, NODE_B, NODE_C, WITNESS, new NodeId("stranger"));
     private static final List<NodeId> DATA = List.of(NODE_A, NODE_B, NODE_C);
@@ -119,7 +121,7 @@ final class RandomCommands {
                 : random.nextInt(3) == 0 ? new ClusterCommand.Observe() : notReleased(state);
     }
 
-    /** One that is under way does not finish: the walk would be over. */
+    /** Returns a detach command that never completes a detach in progress, because that would end the random walk. */
     private ClusterCommand notReleased(ClusterState state) {
         return random.nextBoolean() || state.release().isPresent()
                 ? new ClusterCommand.CancelClusterRelease("ops")
@@ -154,7 +156,7 @@ final class RandomCommands {
         return new ClusterCommand.FoundCluster("orders", members, ClusterSettings.DEFAULT);
     }
 
-    /** Not what a recovery begins with: after one that is, nothing could be founded. */
+    /** Returns an invalid recovery command. After a valid one, no cluster could be created any more. */
     private static ClusterCommand recover() {
         return new ClusterCommand.RecoverCluster(healthy(), "ops", 4, 1234);
     }
@@ -226,7 +228,7 @@ final class RandomCommands {
         return new ClusterCommand.EstablishEpoch(holder, epoch(state), incarnation(holder), standbys, acknowledgements);
     }
 
-    /** Often what the law allows: as many promises as meet the one acknowledgement. */
+    /** Returns a sync record that is often valid: it has enough promises to overlap with the one acknowledgement. */
     private ClusterCommand recordSync(ClusterState state) {
         Map<NodeId, Incarnation> members = members(state);
         Set<NodeId> standbys = members(state).keySet();

@@ -32,7 +32,9 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Many commands in any order: what must hold holds, and replicas that apply the same bytes agree. */
+/**
+ * Applies many random commands, and checks that the invariants hold and that replicas that apply the same bytes agree.
+ */
 class RandomWalkTest {
     private static final int STEPS = 6_000;
     private static final long SEED = 133;
@@ -51,9 +53,9 @@ class RandomWalkTest {
             granted += walk(start, new RandomCommands(new Random(seed)), "seed " + seed, applied, refused);
             seed++;
         }
-        assertThat(walkFromDoubts(applied, refused)).as("grants in a doubt").isPositive();
+        assertThat(walkFromDoubts(applied, refused)).as("grants during a suspicion").isPositive();
 
-        // A walk that is refused everything proves nothing.
+        // A walk in which every command is refused would test nothing.
         assertThat(granted).as("epochs that were granted").isGreaterThan(60);
         assertThat(applied).containsExactlyInAnyOrderElementsOf(CommandSamples.kindsOf(ClusterCommand.class));
         assertThat(EnumSet.complementOf(EnumSet.copyOf(refused)))
@@ -93,7 +95,10 @@ class RandomWalkTest {
                 applied(ClusterState.EMPTY, RECOVERY));
     }
 
-    /** Many short ones: a long walk seldom comes to a lease that can be doubted. Returns how many doubts ended in a grant. */
+    /**
+     * Runs many short walks from a suspected lease, which a long walk rarely reaches. Returns how many suspicions ended
+     * in a grant.
+     */
     private static long walkFromDoubts(Set<Class<?>> applied, Set<Rejection.Code> refused) throws CodecException {
         RandomCommands commands = new RandomCommands(new Random(SEED));
         ClusterState state = ClusterStates.doubted();
@@ -143,7 +148,7 @@ class RandomWalkTest {
             state = transition.state();
             assertThat(replica).as("%s, step %s: %s", seed, step, command).isEqualTo(state);
             if (step % 100 == 0) {
-                // As a replica that was sent a snapshot.
+                // Simulate a replica that has received a snapshot.
                 replica = StateCodec.decode(StateCodec.encode(replica));
             }
         }

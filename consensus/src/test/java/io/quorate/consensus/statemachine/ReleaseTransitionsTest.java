@@ -97,7 +97,9 @@ class ReleaseTransitionsTest {
         refused(running(), CANCEL, Code.NOT_RELEASED);
     }
 
-    /** The holder asks before it takes off the fence: an answer that comes after a cancellation must keep it on. */
+    /**
+     * The holder proposes the last step before it removes the fence, so the step must be refused after a cancellation.
+     */
     @Test
     void a_release_that_was_cancelled_does_not_finish() {
         refused(applied(running(), RELEASE, CANCEL), FINISH, Code.NOT_RELEASED);

@@ -45,7 +45,7 @@ class SyncTransitionsTest {
     private static final SyncSet ANY_OF_BOTH = new SyncSet(Set.of(NODE_B, NODE_C), 1);
     private static final SyncSet ONLY_B = new SyncSet(Set.of(NODE_B), 1);
 
-    /** Promoted in epoch 1, and not established. */
+    /** Returns a state in which node-a is promoted in epoch 1, and the epoch is not yet established. */
     private static ClusterState promoted() {
         return quorum(healthy()).change().sync(Optional.empty()).build();
     }
@@ -213,7 +213,7 @@ class SyncTransitionsTest {
     void a_record_that_was_overtaken_by_another_is_refused() {
         ClusterState both = applied(promoted(), establish(1, NODE_B, NODE_C));
         RecordSync narrow = record(ONLY_B, 1, NODE_B);
-        // What became of the narrow one was not known, so the record was written once more as it is.
+        // The outcome of the narrower record was unknown, so the current record was written again unchanged.
         ClusterState settled = applied(both, record(ANY_OF_BOTH, 2, NODE_B, NODE_C));
         assertThat(sync(settled).members()).isEqualTo(sync(both).members());
         refused(settled, narrow, Code.RECORDED_MEANWHILE);

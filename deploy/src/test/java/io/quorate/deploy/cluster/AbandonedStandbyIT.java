@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A standby whose server cannot use its data any more: nobody has to come for it. */
+/** Verifies that a standby whose data has become unusable is rebuilt without operator intervention. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
 class AbandonedStandbyIT {
-    /** A byte of the random number in pg_control, which nothing but its checksum depends on. */
+    /** The offset of a byte of the random nonce in pg_control. Only the file's checksum depends on it. */
     private static final long HARMLESS = 262;
 
     @Test
@@ -48,7 +48,7 @@ class AbandonedStandbyIT {
         }
     }
 
-    /** Directories that a clone has moved aside. */
+    /** Counts the old data directories that clones have retained. */
     private static long countKept(Path data) throws IOException {
         try (Stream<Path> beside = Files.list(data.getParent())) {
             return beside.filter(path -> path.getFileName().toString().startsWith("data.moved-"))

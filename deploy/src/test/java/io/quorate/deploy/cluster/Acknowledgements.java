@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What one application was told, and the longest time between two answers. For several threads. */
+/**
+ * Records the acknowledgements that one application received, and the longest gap between two of them. This class is
+ * thread-safe.
+ */
 final class Acknowledgements {
     // Guarded by this.
     private final List<Answer> answers = new ArrayList<>();
@@ -31,12 +34,12 @@ final class Acknowledgements {
         return answers.size();
     }
 
-    /** Those that were asked for after this moment. */
+    /** Returns the acknowledgements of requests that were sent after the given time. */
     synchronized List<Answer> begunAfter(long moment) {
         return answers.stream().filter(answer -> answer.begun() - moment > 0).toList();
     }
 
-    /** Between two answers, the time since the last one included. */
+    /** Returns the longest gap between two acknowledgements, including the time since the last one. */
     synchronized Duration longestGap() {
         return Duration.ofNanos(Math.max(longestGap, System.nanoTime() - lastAt));
     }

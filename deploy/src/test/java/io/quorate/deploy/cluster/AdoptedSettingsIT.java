@@ -12,7 +12,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a server was configured with before Quorate is there on every node, and on the next primary. */
+/**
+ * Verifies that the configuration that a server had before adoption applies on every node, including the next primary.
+ */
 @Tag("slow")
 class AdoptedSettingsIT {
     private static final int NODES = 3;
@@ -33,7 +35,7 @@ class AdoptedSettingsIT {
             host replication barman samehost scram-sha-256
             """;
 
-    /** Besides those that are each node's own affair. */
+    /** Selects the configured parameters, except those that are specific to each node. */
     private static final String CONFIGURED =
             "SELECT string_agg(name || '=' || setting, E'\\n' ORDER BY name) FROM pg_settings"
                     + " WHERE source = 'configuration file' AND name !~ '^(quorate|primary_|ssl_(cert|key)_file|cluster_name$|port$|data_directory$"
@@ -52,7 +54,7 @@ class AdoptedSettingsIT {
             "SELECT count(pg_replication_slot_advance(slot_name, pg_current_wal_flush_lsn()))"
                     + " FROM pg_replication_slots WHERE slot_name !~ '^quorate_'";
 
-    /** What all nodes have alike. */
+    /** The configuration that is identical on all nodes. */
     private record Alike(String configured, String rules) {}
 
     @Test
@@ -67,7 +69,7 @@ class AdoptedSettingsIT {
                 cluster.awaitWhole(LocalCluster.STANDS);
                 Alike before = awaitAlike(cluster);
                 cluster.awaitThat(
-                        "the copies on n2 are sound", LocalCluster.STANDS, () -> isSoundOnceConsumed(cluster));
+                        "the slot copies on n2 are usable", LocalCluster.STANDS, () -> isSoundOnceConsumed(cluster));
 
                 cluster.succeed("clusterctl", "--timeout=60", "switchover", "--to", "n2", "--yes");
 
@@ -83,7 +85,10 @@ class AdoptedSettingsIT {
         }
     }
 
-    /** From the first start on: no node waits for another one. */
+    /**
+     * Waits until all nodes have the same configuration. It must apply from the first start, so that no node has to
+     * wait for another.
+     */
     private static Alike awaitAlike(LocalCluster cluster) {
         String configured = psql(cluster, "n1", CONFIGURED);
         assertThat(configured.lines())
@@ -98,7 +103,7 @@ class AdoptedSettingsIT {
                         "work_mem=17408");
         awaitEverywhere(cluster, CONFIGURED, configured);
         cluster.awaitThat(
-                "n1 has the lines of all nodes",
+                "n1 has the cluster-wide pg_hba.conf rules",
                 Incident.STREAMS,
                 () -> psql(cluster, "n1", RULES).endsWith("{replication} {all} all reject"));
         String rules = psql(cluster, "n1", RULES);
@@ -109,7 +114,10 @@ class AdoptedSettingsIT {
         return new Alike(configured, rules);
     }
 
-    /** ALTER SYSTEM would win, on each node that has a copy of its file. */
+    /**
+     * Changes a parameter that was set by ALTER SYSTEM before the adoption. The ALTER SYSTEM value would otherwise take
+     * precedence on every node that has a copy of postgresql.auto.conf.
+     */
     private static void changeWhatWasSetByCommand(LocalCluster cluster) throws IOException {
         Path copy = cluster.data("n2").resolve("quorate.settings");
         assertThat(Files.readString(copy)).contains("work_mem = '17MB'", "slot changes:postgres:test_decoding");
@@ -121,7 +129,7 @@ class AdoptedSettingsIT {
         awaitEverywhere(cluster, "SHOW work_mem", "18MB");
     }
 
-    /** The log is lost with the old cluster, and with it what was recorded there. */
+    /** The Raft log, and the settings recorded in it, are lost with the old cluster. */
     @Test
     void a_cluster_that_is_founded_anew_on_a_restored_backup_has_the_settings_of_the_old_one() throws IOException {
         Path folder = Files.createTempDirectory("quorate").toRealPath();
@@ -158,7 +166,7 @@ class AdoptedSettingsIT {
                     "clusterctl", "settings", "set", "work_mem=18MB", "--add-hba", guests, "--add-slot", "backup");
             awaitEverywhere(cluster, "SHOW work_mem", "18MB");
             cluster.awaitThat(
-                    "the data directory has them",
+                    "the data directory has a copy of the settings",
                     Incident.STREAMS,
                     () -> Files.exists(cluster.data("n1").resolve("quorate.settings")));
             ProgramRun backup = place.run(
@@ -179,7 +187,10 @@ class AdoptedSettingsIT {
         }
     }
 
-    /** A copy has only the WAL that was written since its node was cloned. */
+    /**
+     * Advances the slots and returns true if their copies on n2 are usable. A slot copy has only the WAL that was
+     * written since its node was cloned.
+     */
     private static boolean isSoundOnceConsumed(LocalCluster cluster) throws IOException {
         String consumed = psql(cluster, "n1", CONSUME);
         return consumed.equals("2")
@@ -196,7 +207,7 @@ class AdoptedSettingsIT {
         }
     }
 
-    /** As the superuser of the node's PostgreSQL. */
+    /** Runs a statement as the PostgreSQL superuser on the node. */
     private static String psql(LocalCluster cluster, String name, String sql) {
         return cluster.succeed("psql", name, "-d", "postgres", "-Atc", sql)
                 .stdout()

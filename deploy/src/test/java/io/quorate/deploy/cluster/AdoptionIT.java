@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The whole way of a database that was there before Quorate: into a cluster, through a failover, and out again. */
+/** Tests the full lifecycle of an existing database: adoption into a cluster, a failover, and detaching it again. */
 class AdoptionIT {
     private static final int NODES = 3;
     private static final Duration REPLAYED = Duration.ofSeconds(30);
@@ -33,7 +33,10 @@ class AdoptionIT {
         }
     }
 
-    /** Not when its agent starts, and not when the node is stopped or taken out of the cluster, which ends the server of any other. */
+    /**
+     * A foreign server is not stopped when the agent starts, or when the node is stopped or removed from the cluster.
+     * The cluster's own server would be stopped.
+     */
     @Tag("slow")
     @Test
     void a_server_that_is_not_the_clusters_goes_on_whatever_becomes_of_the_node() throws IOException {
@@ -52,11 +55,11 @@ class AdoptionIT {
             cluster.start(node);
             awaitLeftAlone(cluster, node);
             cluster.awaitThat(
-                    node + " can be taken out",
+                    node + " can be removed",
                     REPLAYED,
                     () -> cluster.run("clusterctl", "member", "remove", node).exitCode() == 0);
             Path exit = cluster.node(node).resolve("agent.exit");
-            cluster.awaitThat("its agent leaves", REPLAYED, () -> Files.exists(exit));
+            cluster.awaitThat("its agent exits", REPLAYED, () -> Files.exists(exit));
 
             assertThat(cluster.guards(node).pids()).isEmpty();
             assertThat(database.query(NEW_ROW)).isEqualTo("INSERT 0 1");
@@ -67,7 +70,7 @@ class AdoptionIT {
 
     private static void awaitLeftAlone(LocalCluster cluster, String node) {
         cluster.awaitThat(
-                "status tells whose data these are",
+                "the status reports the foreign data directory",
                 REPLAYED,
                 () -> cluster.statusSeenFrom(node).problemsOf(node).stream()
                         .anyMatch(text -> text.contains("left alone, and so is the server that runs there")));
@@ -81,7 +84,7 @@ class AdoptionIT {
         Files.writeString(file, after);
     }
 
-    /** Returns what the rows were in the end. */
+    /** Runs the database in a cluster and returns the final row summary. */
     private static String inCluster(PgbenchDatabase database, String before) throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.adopting(database.data(), NODES)) {
             Incident incident = Incident.in(cluster, new FigureTable());
@@ -122,7 +125,7 @@ class AdoptionIT {
         }
     }
 
-    /** As the superuser of the node's PostgreSQL. */
+    /** Runs a statement as the PostgreSQL superuser on the node. */
     private static String psql(LocalCluster cluster, String name, String sql) {
         return cluster.succeed("psql", name, "-d", PgbenchDatabase.NAME, "-Atc", sql)
                 .stdout()

@@ -5,10 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The directory of one agent, node {@code n1} of three, that no script has made.
+ * The directory of one agent, node {@code n1} of three, set up without any script.
  *
- * @param directory belongs to the user that servers run as
- * @param portBase as {@code up --port-base} counts
+ * @param directory a directory owned by the user that runs the servers
+ * @param portBase the port base, as in {@code up --port-base}
  */
 record AgentHome(Path directory, int portBase) {
     Path file() {
@@ -27,7 +27,7 @@ record AgentHome(Path directory, int portBase) {
         return portBase + 100 + node;
     }
 
-    /** A right file, for three nodes on loopback. */
+    /** Returns a valid agent configuration file for three nodes on the loopback interface. */
     String yaml() {
         StringBuilder text = new StringBuilder("cluster: local\nnode: n1\nstate_directory: " + state()
                 + "\nsecrets_directory: " + secrets() + "\npeers:\n");

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The lines of an agent's log from a moment on.
+ * The lines that were appended to an agent log after a given point.
  *
- * @param linesBefore how many lines there were at that moment
+ * @param linesBefore the number of lines in the log at that point
  */
 record AgentLog(Path file, int linesBefore) {
     private static final String RUNS = "the agent runs";
 
-    /** From now on. */
+    /** Returns a view of the lines that the node's agent logs from now on. */
     static AgentLog of(Path node) {
         Path file = node.resolve("log/agent.log");
         return new AgentLog(file, lines(file).size());
@@ -36,7 +36,7 @@ record AgentLog(Path file, int linesBefore) {
         return contains(RUNS);
     }
 
-    /** From the end of one agent to the next one that runs. */
+    /** Returns the time from the exit of one agent until the next one is running. */
     Optional<Duration> startUp() {
         Optional<Instant> end = timeOf("supervisor: the agent ended");
         Optional<Instant> start = timeOf(RUNS);
@@ -45,7 +45,7 @@ record AgentLog(Path file, int linesBefore) {
                 : Optional.empty();
     }
 
-    /** Of the first line with this text. */
+    /** Returns the timestamp of the first line that contains the text. */
     Optional<Instant> timeOf(String text) {
         return since().stream()
                 .filter(line -> line.contains(text))

@@ -6,18 +6,18 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * Takes a figure of one cluster's servers with their agents and without, in turns.
+ * Measures the servers of one cluster alternately with and without their agents.
  *
- * @param primary which stays the same
- * @param settle how long the load goes on before each figure: what has been woken up has calls to make up for
+ * @param primary the primary, which does not change
+ * @param settle how long the load runs before each measurement, because resumed agents have a backlog of calls
  */
 record AgentsInTurns(LocalCluster cluster, String primary, Pgbench load, Duration settle) {
-    /** Something that is measured. */
+    /** A measurement. */
     interface Figure {
         double take() throws IOException;
     }
 
-    /** Every other pair begins without. */
+    /** Takes the given number of measurement pairs. Every second pair starts with the measurement without agents. */
     Pairs pairs(int count, Figure figure) throws IOException {
         Pairs pairs = new Pairs();
         for (int i = 0; i < count; i++) {

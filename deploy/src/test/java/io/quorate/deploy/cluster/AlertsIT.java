@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The real promtool judges the alert rules and the dashboard's queries by what real agents answer while their cluster is broken. */
+/**
+ * Uses the real promtool to check the alert rules and dashboard queries against the metrics that real agents report
+ * during cluster failures.
+ */
 @Tag("slow")
 class AlertsIT {
     private static final String NEW_EPOCH = "QuorateNewEpoch";
@@ -67,7 +70,10 @@ class AlertsIT {
         }
     }
 
-    /** What takes an hour, or a broken repository, is made up: one value a minute. */
+    /**
+     * Uses synthetic series, with one value per minute, for conditions that would take an hour or need a broken
+     * repository.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             QuorateTooFewCopies    | quorate_acknowledgements_missing | 0     | 1        | 1
@@ -103,7 +109,7 @@ class AlertsIT {
                         "0+0x141"));
     }
 
-    /** No others have fired at any time before. */
+    /** Expects that exactly these alerts have fired at any time so far. */
     private void expectSoFar(int second, String... alerts) {
         expect(second, "max_over_time(" + FIRING + "[1d])", alerts);
     }
@@ -115,7 +121,7 @@ class AlertsIT {
                 Stream.of(alerts).map(alert -> "{alertname=\"" + alert + "\"}").toList());
     }
 
-    /** Each has something to show, but for those of backups: this cluster makes none. */
+    /** Expects data in every panel except the backup panels, because this cluster takes no backups. */
     private void expectPanels(int second, String cluster) throws IOException {
         for (String query : MonitoringFiles.queries()) {
             expectSamples(
@@ -155,7 +161,7 @@ class AlertsIT {
                 Map.of(), Duration.ofMinutes(2), List.of("env", "promtool", "test", "rules", file.toString()));
 
         assertThat(run.exitCode())
-                .as("promtool, of the package prometheus: %s", run.output())
+                .as("promtool (from the prometheus package): %s", run.output())
                 .isZero();
     }
 }

@@ -1,11 +1,11 @@
 package io.quorate.deploy.cluster;
 
 /**
- * A yes from a server: to an INSERT, or to the question whether it is writable.
+ * A positive response from a server, either to an INSERT or to a query whether it is writable.
  *
- * @param id of what was asked, unique within its table
- * @param epoch in which the server said that it was when the client connected to it
- * @param begun when it was asked, as {@link System#nanoTime} counts
- * @param at when the answer was there
+ * @param id the ID of the request, unique within its table
+ * @param epoch the epoch that the server reported when the client connected
+ * @param begun the {@link System#nanoTime} at which the request was sent
+ * @param at the time at which the response arrived
  */
 record Answer(long id, long epoch, long begun, long at) {}

@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The primary is lost and moved again and again under a client that inserts, also while it makes a backup. Then pgBackRest restores what the
- * client was told, at any time. The faults and the times are drawn by {@code -Dseed=}, which is printed.
+ * Repeatedly fails and switches over the primary while a client inserts rows, sometimes during a backup. Then verifies
+ * that pgBackRest restores every acknowledged row for any target time. The faults and target times are derived from
+ * {@code -Dseed=}, and the seed is printed.
  */
 @Tag("slow")
 class ArchiveFaultsIT {
@@ -31,7 +32,10 @@ class ArchiveFaultsIT {
     private static final int TIMES = 5;
     private static final String TABLE = "written";
 
-    /** Between two faults: from a primary that is hardly there to one that has looked after the archive. */
+    /**
+     * The maximum number of rows between two faults. The range covers a primary that has only just been promoted and
+     * one that has already reconciled the archive.
+     */
     private static final int MOST_ROWS = 600;
 
     private final long seed = Long.getLong("seed", 1);
@@ -46,7 +50,7 @@ class ArchiveFaultsIT {
         SWITCHOVER
     }
 
-    /** The wall clock, read between two readings of the clock by which answers are noted. */
+    /** A wall clock reading, taken between two readings of the monotonic clock that timestamps the acknowledgements. */
     private record Moment(long before, Instant time, long after) {
         static Moment now() {
             return new Moment(System.nanoTime(), Instant.now(), System.nanoTime());
@@ -59,14 +63,14 @@ class ArchiveFaultsIT {
                 BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
             String first = backups.labels().get(0);
-            // pgBackRest takes only a backup that has ended in an earlier second than the target.
+            // pgBackRest only selects a backup that finished in an earlier second than the target time.
             Instant earliest = Instant.now().plusSeconds(1);
             List<Answer> answers = writeThroughFaults(cluster, backups);
             backups.awaitArchived();
             NavigableSet<Long> all = BackupRepository.numbers(backups.sql("SELECT id FROM " + TABLE));
             assertThat(answers).as("on the primary, seed " + seed).allMatch(answer -> all.contains(answer.id()));
 
-            // From the first backup: a later one would hide a gap before it.
+            // Restore from the first backup, because a later one would hide an earlier gap in the archive.
             assertLatest(backups, first, all);
             for (Moment moment : drawTimes(earliest)) {
                 assertTime(backups, moment, answers, all);
@@ -92,7 +96,7 @@ class ArchiveFaultsIT {
             for (int round = 0; round < faults.size(); round++) {
                 awaitRows(cluster, load, 1 + draws.nextInt(MOST_ROWS));
                 if (draws.nextBoolean()) {
-                    // A segment that the archiver may not have taken when the fault comes.
+                    // Complete a WAL segment that may not be archived yet when the fault occurs.
                     endSegment(cluster);
                 }
                 if (round % 4 == 1) {
@@ -101,26 +105,32 @@ class ArchiveFaultsIT {
                     cause(faults.get(round), cluster, load, () -> {});
                 }
             }
-            assertThat(inBackups).as("faults that have met a backup").isPositive();
-            // A recovery knows that it has reached its time by a commit after it.
+            assertThat(inBackups).as("faults that occurred during a backup").isPositive();
+            // Recovery detects that it has reached its target time only by finding a later commit.
             int before = load.count();
             cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > before + 1);
-            tell(load.count() + " rows were acknowledged; " + inBackups + " faults have met a backup");
+            tell(load.count() + " rows were acknowledged; " + inBackups + " faults occurred during a backup");
         }
         return load.acknowledgements().all();
     }
 
-    /** An agent that was killed may be back too late for its lease: then the primary changes after the cluster has looked whole. */
+    /**
+     * Switches to a new WAL segment, with retries. A killed agent may restart too late to keep its lease, so the
+     * primary can change after the cluster appeared healthy.
+     */
     private static void endSegment(LocalCluster cluster) {
         cluster.awaitThat(
-                "a primary ends its segment",
+                "a primary switches its WAL segment",
                 LocalCluster.STANDS,
                 () -> cluster.run("psql", "PRIMARY", "-c", "SELECT pg_switch_wal()")
                                 .exitCode()
                         == 0);
     }
 
-    /** The copying stands still until the fault has come. Returns whether it was met: the backup may have been quicker. */
+    /**
+     * Injects a fault during a backup, whose copy process is suspended until then. Returns false if the backup finished
+     * before it could be suspended.
+     */
     private boolean causeInBackup(Fault fault, LocalCluster cluster, BackupRepository backups, InsertLoad load) {
         CompletableFuture<ProgramRun> backup = CompletableFuture.supplyAsync(backups::tryBackUp);
         AtomicReference<Long> stopped = new AtomicReference<>();
@@ -144,7 +154,7 @@ class ArchiveFaultsIT {
         return copier.isPresent();
     }
 
-    /** Returns when the cluster is whole again. */
+    /** Injects the fault and returns when the cluster is healthy again. */
     private void cause(Fault fault, LocalCluster cluster, InsertLoad load, Runnable atOnce) {
         ClusterStatus before = cluster.awaitWhole(LocalCluster.STANDS);
         String primary = before.primary().orElseThrow();
@@ -161,7 +171,7 @@ class ArchiveFaultsIT {
             atOnce.run();
         }
         if (fault == Fault.POSTGRES_KILLED) {
-            // An agent that has only just started keeps its lease, and promotes its server anew in the same epoch.
+            // An agent that has only just started keeps its lease and promotes its server again in the same epoch.
             awaitNoting(cluster, "the client has a new session", () -> load.sessions() > sessions);
         } else if (fault != Fault.AGENT_KILLED_AND_BACK_AT_ONCE) {
             awaitNoting(
@@ -170,7 +180,7 @@ class ArchiveFaultsIT {
                     () -> load.acknowledgements().all().stream().anyMatch(answer -> answer.epoch() > before.epoch()));
         }
         cluster.start(primary);
-        awaitNoting(cluster, "the cluster is whole", () -> cluster.status().isWhole(2));
+        awaitNoting(cluster, "the cluster is healthy", () -> cluster.status().isWhole(2));
         tell(fault + " on " + primary + " in epoch " + before.epoch());
     }
 
@@ -180,7 +190,7 @@ class ArchiveFaultsIT {
         cluster.awaitWhole(LocalCluster.STANDS);
     }
 
-    /** Notes moments to which a restore may go, those without a primary too. */
+    /** Waits for the condition, and meanwhile records possible restore targets, including times without a primary. */
     private void awaitNoting(LocalCluster cluster, String what, BooleanSupplier condition) {
         cluster.awaitThat(what + ", seed " + seed, LocalCluster.STANDS, () -> {
             moments.add(Moment.now());
@@ -204,7 +214,10 @@ class ArchiveFaultsIT {
                 .isTrue();
     }
 
-    /** A row that was under way then, or whose answer was lost, may be there or not: but as on the primary, and without a hole. */
+    /**
+     * Verifies a point-in-time restore. A row that was in flight at the target time, or whose acknowledgement was lost,
+     * may be present or absent. The restored rows must still be a gapless prefix of the primary's rows.
+     */
     private void assertTime(BackupRepository backups, Moment moment, List<Answer> answers, NavigableSet<Long> all)
             throws IOException {
         NavigableSet<Long> restored = backups.restoredIds(TABLE, BackupRepository.to(moment.time()));

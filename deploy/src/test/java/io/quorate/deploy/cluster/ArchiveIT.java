@@ -25,13 +25,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a DBA gets who restores with pgBackRest alone, and knows nothing of reserved timelines or of the fence. */
+/** Tests restores by a DBA who uses only pgBackRest and knows nothing about reserved timelines or the fence. */
 @Tag("slow")
 class ArchiveIT {
     private static final String TABLE = "written";
     private static final int ROWS = 100;
 
-    /** The archive is away meanwhile: neither of the two lost ones has put its last files there. */
+    /**
+     * The archive is unreachable during the failures, so neither of the two failed nodes has archived its last files.
+     */
     @Test
     void a_plain_restore_has_all_rows_after_a_node_was_lost_in_the_moment_of_its_promotion() throws Exception {
         try (LocalCluster cluster = LocalCluster.up(3, BackupRepository.LONG_LEASE);
@@ -53,7 +55,7 @@ class ArchiveIT {
             backups.awaitArchived();
 
             assertThat(LongStream.range(before + 1, timeline(backups)).boxed())
-                    .as("numbers of timelines that were passed over")
+                    .as("timeline IDs that were skipped")
                     .anyMatch(number -> !ancestors(backups).contains(number));
             assertThat(backups.restoredIds(TABLE, List.of()))
                     .containsAll(load.acknowledgements().ids())
@@ -61,7 +63,7 @@ class ArchiveIT {
         }
     }
 
-    /** With {@code --delta} pgBackRest leaves the directory, and every file that has not changed. */
+    /** With {@code --delta}, pgBackRest keeps the directory and every unchanged file. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_state_that_was_restored_into_a_node_is_left_alone_while_another_node_is_elected(boolean isDelta)
@@ -84,7 +86,7 @@ class ArchiveIT {
 
             cluster.names().forEach(cluster::start);
             cluster.await(
-                    "another primary with a standby, and the way to go on with the restored state",
+                    "another primary with a standby, and a hint on how to use the restored data",
                     LocalCluster.STANDS,
                     now -> now.primary().filter(name -> !name.equals(node)).isPresent()
                             && cluster.dataNamesBut(node).stream().anyMatch(now::isStreaming)
@@ -96,7 +98,10 @@ class ArchiveIT {
         }
     }
 
-    /** For longer than a second: pgBackRest takes only a backup that has ended in an earlier one than the target. */
+    /**
+     * Writes rows for more than a second, because pgBackRest only selects a backup that finished in an earlier second
+     * than the target time.
+     */
     private static NavigableSet<Long> write(LocalCluster cluster, BackupRepository backups) throws SQLException {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), TABLE)) {
             cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > 3 * ROWS);
@@ -130,7 +135,10 @@ class ArchiveIT {
                 .toList();
     }
 
-    /** Kills the primary's PostgreSQL, and then for good the host that lowers its fence. The script would come too late for that moment. */
+    /**
+     * Kills PostgreSQL on the primary, and then permanently kills the next host that removes its fence. The crash
+     * script would be too slow to hit that moment.
+     */
     private static void loseWhoeverIsPromotedNext(LocalCluster cluster, String primary)
             throws IOException, InterruptedException {
         try (WatchService watch = FileSystems.getDefault().newWatchService()) {
@@ -156,7 +164,7 @@ class ArchiveIT {
         while (true) {
             WatchKey key = watch.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (key == null) {
-                throw new AssertionError("no node has lowered its fence within " + LocalCluster.STANDS);
+                throw new AssertionError("no node removed its fence within " + LocalCluster.STANDS);
             }
             if (key.pollEvents().stream()
                     .anyMatch(event -> Path.of("standby.signal").equals(event.context()))) {

@@ -13,7 +13,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The cluster's authority alone says who is a node: not the list of members that somebody remembers, and not the passwords. */
+/**
+ * Verifies that only the cluster's certificate authority determines which peers are nodes. Neither a node's remembered
+ * member list nor the passwords do.
+ */
 @Tag("slow")
 class AuthorityIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -26,7 +29,7 @@ class AuthorityIT {
             Incident incident = Incident.in(cluster, new FigureTable());
             String absent = incident.standbys().get(0);
             cluster.crash(absent, "host");
-            // A majority has to live whoever is lost.
+            // A majority must survive the loss of any node.
             List<String> newcomers = List.of(join(cluster), join(cluster), join(cluster));
             cluster.await(
                     "the new ones stream", PATIENCE, now -> newcomers.stream().allMatch(now::isStreaming));
@@ -36,7 +39,7 @@ class AuthorityIT {
                     .hasValueSatisfying(primary -> assertThat(newcomers).contains(primary));
 
             cluster.start(absent);
-            ClusterStatus whole = cluster.await("four nodes stand", PATIENCE, now -> now.isWhole(newcomers.size()));
+            ClusterStatus whole = cluster.await("four nodes are healthy", PATIENCE, now -> now.isWhole(newcomers.size()));
             cluster.succeed("psql", whole.primary().orElseThrow(), "-c", "CREATE TABLE written_by_new_nodes (id int)");
             cluster.awaitThat(
                     absent + " has what the new nodes write",
@@ -63,7 +66,7 @@ class AuthorityIT {
                 cluster.restartAgent(node);
 
                 cluster.awaitThat(
-                        "the others say why they do not hear " + node,
+                        "the other nodes report why they cannot connect to " + node,
                         PATIENCE,
                         () -> cluster.status().problems().stream()
                                 .anyMatch(problem -> problem.contains("its agent cannot talk to that of " + node)
@@ -79,12 +82,12 @@ class AuthorityIT {
         }
     }
 
-    /** Returns the new node's name. */
+    /** Adds a node and returns its name. */
     private static String join(LocalCluster cluster) {
         return cluster.succeed("join").stdout().strip();
     }
 
-    /** The passwords of the cluster, and an authority of their own. */
+    /** Creates a secrets directory with the cluster's passwords but a different certificate authority. */
     private static Path otherSecrets(LocalCluster cluster, String node) {
         Path own = cluster.directory.resolve("secrets");
         Path other = cluster.node(node).resolve("other-secrets");

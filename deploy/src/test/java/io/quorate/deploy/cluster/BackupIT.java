@@ -16,13 +16,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** From nothing to a proved backup, and from a dropped table back to a healthy cluster, with pgBackRest. */
+/**
+ * Tests backups with pgBackRest end to end: from setup to a verified backup, and from a dropped table back to a healthy
+ * cluster.
+ */
 class BackupIT {
     private static final Duration CLONES = Duration.ofMinutes(2);
 
     private Path repository = Path.of("");
 
-    /** Every user may write to it: the tests may run as root, and PostgreSQL does not. */
+    /** Creates a world-writable repository, because the tests may run as root while PostgreSQL runs as another user. */
     @BeforeEach
     void make() throws IOException {
         repository = Files.createTempDirectory("quorate-backups");
@@ -62,7 +65,7 @@ class BackupIT {
             assertThat(sql(cluster, "SELECT to_regclass('too_late') IS NULL")).isEqualTo("t");
             cluster.awaitWhole(CLONES);
             cluster.awaitThat(
-                    "the restored data have a backup",
+                    "the restored data has a backup",
                     CLONES,
                     () -> former(cluster).equals(List.of("true", "false")));
         }

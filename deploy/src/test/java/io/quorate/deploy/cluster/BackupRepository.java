@@ -18,14 +18,20 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
-/** A cluster's repository of pgBackRest, and what a DBA restores from it by hand. Closing it removes it, with all that was restored. */
+/**
+ * The pgBackRest repository of a cluster, with helpers for manual restores as a DBA would run them. Closing it removes
+ * the repository and all restored data.
+ */
 final class BackupRepository implements AutoCloseable {
-    /** Backups and restores keep the machine busy: no lease is to run out but by a fault. */
+    /**
+     * Backups and restores load the machine heavily. The long lease ensures that only an injected fault makes it
+     * expire.
+     */
     static final Map<String, String> LONG_LEASE = Map.of("QUORATE_LEASE_DURATION", "15s");
 
     private static final Duration LONG = Duration.ofMinutes(5);
 
-    /** Only part of a socket's name: the restored server listens on no address. */
+    /** Used only in the name of the Unix socket, because the restored server does not listen on TCP. */
     private static final String PORT = "5999";
 
     private final LocalCluster cluster;
@@ -33,7 +39,7 @@ final class BackupRepository implements AutoCloseable {
     private final Path repository;
     private final Path programs = LocalCluster.postgresPrograms();
 
-    /** pgBackRest's locks are those of the machine, by stanza. */
+    /** The stanza name is unique per process, because pgBackRest locks are machine-wide per stanza. */
     private final String stanza = "test-" + ProcessHandle.current().pid();
 
     private String database = "";
@@ -44,7 +50,7 @@ final class BackupRepository implements AutoCloseable {
         this.repository = ServerAccount.newDirectory(folder);
     }
 
-    /** Returns with the first backup made. None is ever expired. */
+    /** Enables backups and returns when the first backup is complete. No backup ever expires. */
     void turnOn() {
         cluster.awaitWhole(LocalCluster.STANDS);
         cluster.succeed(
@@ -60,10 +66,10 @@ final class BackupRepository implements AutoCloseable {
         assertThat(run.exitCode()).as(() -> run.output() + cluster.describe()).isZero();
     }
 
-    /** A full one, as soon as the primary makes no other. */
+    /** Takes a full backup as soon as no other backup is running on the primary. */
     ProgramRun tryBackUp() {
         AtomicReference<ProgramRun> last = new AtomicReference<>(new ProgramRun(-1, "", ""));
-        cluster.awaitThat("no other backup is under way", LONG, () -> {
+        cluster.awaitThat("no other backup is in progress", LONG, () -> {
             ProgramRun run = cluster.run("clusterctl", "backup", "now", "--type=full");
             last.set(run);
             return !run.output().contains("is under way already");
@@ -71,12 +77,15 @@ final class BackupRepository implements AutoCloseable {
         return Optional.ofNullable(last.get()).orElseThrow();
     }
 
-    /** The process that copies the files of a backup. */
+    /** Returns the ID of the process that copies the files of a backup. */
     Optional<Long> copier() {
         return ofPgBackRest("backup:local").stream().findFirst();
     }
 
-    /** Nor does one whose agent was killed: it would still have the stanza's lock. */
+    /**
+     * Waits until no backup is running. This includes a backup whose agent was killed, which would still hold the
+     * stanza lock.
+     */
     void awaitNoBackup() {
         cluster.awaitThat("no backup runs", LONG, () -> ofPgBackRest("backup").isEmpty());
     }
@@ -88,21 +97,23 @@ final class BackupRepository implements AutoCloseable {
         });
     }
 
-    /** As a mount that has gone away, and is back. */
+    /** Simulates a mount that disappears or comes back. */
     void setReachable(boolean isSo) throws IOException {
         Files.setPosixFilePermissions(repository, PosixFilePermissions.fromString(isSo ? "rwx------" : "---------"));
     }
 
-    /** Ends the primary's segment, and waits until its agent says that the archive has all WAL up to there. */
+    /**
+     * Switches the primary's WAL segment and waits until its agent reports that all WAL up to that point is archived.
+     */
     void awaitArchived() {
         String primary = primary();
-        // With a message before it: else there may be no segment to end.
+        // Write a WAL record first, because otherwise there may be no segment to switch.
         sql("SELECT pg_logical_emit_message(false, 'test', 'end')");
         String[] end = sql("SELECT pg_walfile_name(lsn), lsn FROM pg_switch_wal() AS lsn")
                 .split("\\|", -1);
         long timeline = Long.parseLong(end[0].substring(0, 8), 16);
         Path mark = cluster.node(primary).resolve("state/postgres/archive.txt");
-        cluster.awaitThat("the archive is whole up to " + end[0], LocalCluster.STANDS, () -> {
+        cluster.awaitThat("the archive is complete up to " + end[0], LocalCluster.STANDS, () -> {
             String[] whole = (Files.exists(mark) ? Files.readString(mark).strip() : "0 0/0").split(" ", -1);
             long marked = Long.parseLong(whole[0]);
             return marked > timeline || (marked == timeline && bytes(whole[1]) >= bytes(end[1]));
@@ -114,7 +125,7 @@ final class BackupRepository implements AutoCloseable {
         return (Long.parseLong(halves[0], 16) << Integer.SIZE) + Long.parseLong(halves[1], 16);
     }
 
-    /** As soon as there is one that runs. */
+    /** Waits for a running primary and returns its name. */
     String primary() {
         return cluster.await(
                         "a primary runs",
@@ -126,24 +137,24 @@ final class BackupRepository implements AutoCloseable {
                 .orElseThrow();
     }
 
-    /** On the primary, as its superuser. */
+    /** Runs a query on the primary as the superuser. */
     String sql(String query) {
         return cluster.succeed("psql", primary(), "-AtXqc", query).stdout().strip();
     }
 
-    /** Of the backups, oldest first. */
+    /** Returns the labels of the backups, oldest first. */
     List<String> labels() {
         return pgBackRest("info", "--output=json").json().path(0).path("backup").findValuesAsText("label");
     }
 
-    /** The options of "Look at an earlier state" in the manual. */
+    /** Returns the pgBackRest options that the manual gives for inspecting an earlier state of the database. */
     static List<String> to(Instant time) {
         String target =
                 time.truncatedTo(ChronoUnit.MICROS).toString().replace('T', ' ').replace("Z", "+00");
         return List.of("--archive-mode=off", "--type=time", "--target=" + target, "--target-action=promote");
     }
 
-    /** The numbers in this table after a restore with these options into a directory of its own. */
+    /** Restores into a temporary directory with the given options and returns the IDs in the table. */
     NavigableSet<Long> restoredIds(String table, List<String> options) throws IOException {
         Path place = ServerAccount.newDirectory(folder);
         restore(place, options);
@@ -158,7 +169,10 @@ final class BackupRepository implements AutoCloseable {
         pgBackRest(all.toArray(String[]::new));
     }
 
-    /** Starts a server on restored data, lets it recover, asks it and stops it. */
+    /**
+     * Starts a server on the restored data, waits for recovery to finish, reads the IDs in the table and stops the
+     * server.
+     */
     NavigableSet<Long> ids(Path place, String table) throws IOException {
         Path log = folder.resolve("restored.log");
         Files.deleteIfExists(log);
@@ -210,7 +224,7 @@ final class BackupRepository implements AutoCloseable {
         return ProgramRun.of(Map.of(), LONG, ServerAccount.command(command));
     }
 
-    /** The cluster ends first: it would go on writing here. */
+    /** Stops the cluster before removing the repository, because the cluster would keep writing to it. */
     @Override
     public void close() throws IOException {
         setReachable(true);

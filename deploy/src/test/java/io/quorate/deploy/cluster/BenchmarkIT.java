@@ -26,7 +26,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** What {@code deploy/local/bench} runs. It sets no bound on any figure; it fails when an acknowledged row is missing. */
+/**
+ * The benchmark that {@code deploy/local/bench} runs. It sets no limit on any measurement and fails only if an
+ * acknowledged row is missing.
+ */
 @Tag("slow")
 @EnabledIfSystemProperty(named = "benchmark.output", matches = ".+")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -36,10 +39,13 @@ class BenchmarkIT {
     private static final List<String> PARTS = listed("benchmark.parts", "postmaster,switchover,host,cut,idle,commands");
     private static final boolean IS_EAGER = Boolean.getBoolean("benchmark.eager");
 
-    /** No lease is doubted for 30 renewals after an eager failover. */
+    /** After an eager failover, no lease is suspected for 30 renewals. */
     private static final Duration AFTER_EAGER = Duration.ofSeconds(IS_EAGER ? 30 : 0);
 
-    /** What the last fault has caused is over by then. Rounds differ by a fraction of a renewal's interval. */
+    /**
+     * The time for the effects of the previous fault to end. Each round adds a different fraction of the renewal
+     * interval.
+     */
     private static final Duration SETTLE = Duration.ofSeconds(3);
 
     private static final Duration SHIFT = Duration.ofMillis(137);
@@ -48,7 +54,10 @@ class BenchmarkIT {
     private static final Duration BEFORE_IDLE = Duration.ofSeconds(15);
     private static final Duration IDLE = Duration.ofSeconds(20);
 
-    /** The client shares the processors with all nodes, and would take them for its handshakes while it looks for the primary. */
+    /**
+     * The client shares the CPUs with all nodes, and its TLS handshakes would take CPU time from them while it searches
+     * for the primary.
+     */
     private static final String NO_TLS = "&sslmode=disable";
 
     private final BenchmarkReport report = new BenchmarkReport();
@@ -142,7 +151,7 @@ class BenchmarkIT {
         }
     }
 
-    /** Nobody asks the cluster anything during the pause. */
+    /** Injects a fault and measures the write outage. The cluster is not queried during the outage. */
     private void pause(LocalCluster cluster, String figure, int round, Consumer<String> fault) throws SQLException {
         Incident incident = Incident.in(cluster, new FigureTable());
         try (ProcessorUse processors = new ProcessorUse();
@@ -166,7 +175,7 @@ class BenchmarkIT {
     private void cut(NetworkedCluster cluster, int round) throws SQLException {
         ClusterStatus before = cluster.awaitWhole();
         String primary = before.primary().orElseThrow();
-        // The client cannot know that its server has gone before it has waited for it.
+        // The client detects that its server is gone only through the socket timeout, so shorten the timeout.
         String url = cluster.jdbcUrl().replace("socketTimeout=3", "socketTimeout=1") + NO_TLS;
         try (InsertLoad load = InsertLoad.start(url, "benchmark", BETWEEN_ATTEMPTS)) {
             rest(SETTLE.plus(SHIFT.multipliedBy(round % 7)));
@@ -191,7 +200,9 @@ class BenchmarkIT {
         }
     }
 
-    /** The last answer of this epoch, and the first one after it. */
+    /**
+     * Waits for and returns the last acknowledgement of the given epoch and the first acknowledgement of a later one.
+     */
     private static List<Answer> awaitNextEpoch(InsertLoad load, long epoch, Supplier<String> describe) {
         Acknowledgements told = load.acknowledgements();
         Waiting.until(
@@ -211,7 +222,7 @@ class BenchmarkIT {
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** The time itself is part of what is measured. */
+    /** Sleeps for a fixed time, which is part of the measurement. */
     private static void rest(Duration time) {
         long end = System.nanoTime() + time.toNanos();
         for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {

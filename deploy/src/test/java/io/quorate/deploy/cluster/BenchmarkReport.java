@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** What a benchmark has measured: for each figure its samples, told as median and range. */
+/** Collects the samples of each benchmark measurement and reports their median and range. */
 final class BenchmarkReport {
     private static final ObjectMapper JSON = new ObjectMapper();
 

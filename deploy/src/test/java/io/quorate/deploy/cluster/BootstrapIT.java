@@ -21,12 +21,12 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A cluster is founded once, whatever becomes of its disks. */
+/** Checks that a cluster is bootstrapped only once, even if its disks are wiped. */
 @ExtendWith(SharedCluster.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class BootstrapIT {
-    /** Of an agent that is not initialised, or refuses to found. */
+    /** The exit code of an agent that is not initialized or refuses to bootstrap. */
     private static final String NOT_FOUNDED = "5";
 
     private static final List<String> DISKS = List.of("state", "raft", "data");
@@ -39,13 +39,13 @@ class BootstrapIT {
     private AgentHome lonely;
     private CompletableFuture<ProgramRun> lonelyRun;
 
-    /** It takes a while, in which the other tests go on. */
+    /** Starts the agent in the background, so that the other tests run while it waits for its timeout. */
     @BeforeAll
     void start_an_agent_whose_voters_never_answer() throws IOException {
         programs = UnpackedPrograms.ofThisRun();
         lonely = programs.home(PortBases.free(3));
         lonely.write(lonely.yaml());
-        // The kernel takes connections for it, and nobody ever answers; where n3 should be nobody listens.
+        // The kernel accepts connections for n2, but nothing responds. Nothing listens on the port of n3.
         silent = new ServerSocket(lonely.apiPort(2), 1, InetAddress.getLoopbackAddress());
         lonelyRun = CompletableFuture.supplyAsync(
                 () -> programs.run(
@@ -68,7 +68,7 @@ class BootstrapIT {
         LocalCluster.remove(lonely.directory());
     }
 
-    /** Last, so that its time is over by then. */
+    /** Runs last, so that the agent's timeout has expired by then. */
     @Test
     @Order(Integer.MAX_VALUE)
     void an_agent_gives_up_the_founding_when_a_voter_never_answers() {
@@ -131,7 +131,7 @@ class BootstrapIT {
                 () -> Files.exists(exit) && Files.readString(exit).strip().equals(NOT_FOUNDED));
     }
 
-    /** Moved aside, so that the cluster can have its disks back. */
+    /** Renames the node's directories instead of deleting them, so that they can be restored. */
     private static void wipe(LocalCluster cluster, String name) throws IOException {
         for (String disk : DISKS) {
             Path path = cluster.node(name).resolve(disk);
@@ -141,7 +141,7 @@ class BootstrapIT {
 
     private static void bringBack(LocalCluster cluster, String name) throws IOException {
         if (cluster.run("crash", name, "host").exitCode() != 0) {
-            System.out.println(name + " has ended by itself");
+            System.out.println(name + " has already exited");
         }
         for (String disk : DISKS) {
             Path path = cluster.node(name).resolve(disk);

@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * Where a cluster lives.
+ * The directory and ports of a test cluster.
  *
- * @param folder also the home of who runs the scripts
- * @param portBase as {@code up --port-base} counts
- * @param isKept whether the next cluster comes to live here when one has ended
+ * @param folder the parent directory, which is also the home directory of the user who runs the scripts
+ * @param portBase the value for {@code up --port-base}
+ * @param isKept whether the location is reused by the next cluster
  */
 record ClusterPlace(Path folder, int portBase, boolean isKept) {
     private static final int MOST_JOINING = 3;
@@ -27,7 +27,7 @@ record ClusterPlace(Path folder, int portBase, boolean isKept) {
     private static ClusterPlace make(int nodes, boolean isKept) throws IOException {
         int portBase = PortBases.free(nodes + MOST_JOINING);
         Path folder = Files.createTempDirectory("quorate").toRealPath();
-        // The servers' user has to pass through it.
+        // The user that runs PostgreSQL must be able to traverse the directory.
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         return new ClusterPlace(folder, portBase, isKept);
     }
@@ -36,7 +36,7 @@ record ClusterPlace(Path folder, int portBase, boolean isKept) {
         return folder.resolve("c");
     }
 
-    /** A cluster has ended here, and removed what it had made. */
+    /** Removes the folder, unless it is reused. Called after a cluster has stopped and removed its own files. */
     void leave() throws IOException {
         if (!isKept) {
             LocalCluster.remove(folder);

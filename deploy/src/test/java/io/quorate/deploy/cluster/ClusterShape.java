@@ -8,12 +8,12 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Which nodes a cluster consists of, as {@code up} is told.
+ * The nodes of a cluster, as passed to {@code up}.
  *
- * @param nodes how many there are, the witness included
- * @param hasWitness the last of them is one
- * @param priorities of those data nodes that are to have another one than by default
- * @param isEager it is founded with eager failover
+ * @param nodes the number of nodes, including the witness
+ * @param hasWitness whether the last node is a witness
+ * @param priorities the priorities of the data nodes that do not use the default
+ * @param isEager whether the cluster is created with eager failover
  */
 record ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> priorities, boolean isEager) {
     static final ClusterShape TWO_AND_A_WITNESS = new ClusterShape(3, true, Map.of());
@@ -26,7 +26,7 @@ record ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> prioriti
         this(nodes, hasWitness, priorities, false);
     }
 
-    /** Nodes with data only, all alike. */
+    /** Returns a cluster of data nodes with equal priorities. */
     static ClusterShape ofData(int nodes) {
         return new ClusterShape(nodes, false, Map.of());
     }
@@ -39,7 +39,7 @@ record ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> prioriti
         return hasWitness ? Optional.of("n" + nodes) : Optional.empty();
     }
 
-    /** Those that have a PostgreSQL. */
+    /** Returns the names of the nodes that run PostgreSQL. */
     List<String> dataNames() {
         return names().subList(0, hasWitness ? nodes - 1 : nodes);
     }

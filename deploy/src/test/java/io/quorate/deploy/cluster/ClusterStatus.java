@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** What {@code clusterctl -o json status} answered. Nothing in it means that it did not answer. */
+/** The output of {@code clusterctl -o json status}. The JSON is empty if the command returned no status. */
 record ClusterStatus(JsonNode json) {
     static final ClusterStatus NONE = new ClusterStatus(MissingNode.getInstance());
 
@@ -15,7 +15,7 @@ record ClusterStatus(JsonNode json) {
         return json.path("epoch").asLong(-1);
     }
 
-    /** Confirmed by a majority, unlike what single agents know. */
+    /** Returns true if a majority confirmed the status, as opposed to it being the view of individual agents. */
     boolean isQuorum() {
         return json.path("source").asText().equals("quorum");
     }
@@ -24,7 +24,7 @@ record ClusterStatus(JsonNode json) {
         return Optional.ofNullable(json.path("primary").asText(null)).filter(name -> !name.isEmpty());
     }
 
-    /** The node that leads Raft. */
+    /** Returns the node that is the Raft leader. */
     String coordinator() {
         return json.path("coordinator").asText("unknown");
     }
@@ -41,7 +41,7 @@ record ClusterStatus(JsonNode json) {
         return role(node).equals("standby") && state(node).equals("streaming");
     }
 
-    /** Which standbys the recorded durability counts on; nothing while the holder's epoch is not established. */
+    /** Returns the recorded synchronous standbys, or empty while the lease holder's epoch is not established. */
     Optional<List<String>> established() {
         JsonNode sync = json.path("sync");
         return sync.path("established").asBoolean()
@@ -51,7 +51,10 @@ record ClusterStatus(JsonNode json) {
                 : Optional.empty();
     }
 
-    /** One primary, so many standbys that stream from it and count, and nobody out of reach. */
+    /**
+     * Returns true if there is one primary, the given number of synchronous standbys stream from it, and no node is
+     * unreachable.
+     */
     boolean isWhole(int standbys) {
         Optional<String> primary = primary();
         return isQuorum()
@@ -68,19 +71,19 @@ record ClusterStatus(JsonNode json) {
                         .noneMatch(member -> state(member.path("name").asText()).equals("unreachable"));
     }
 
-    /** No write waits for a standby, and none is counted on. */
+    /** Returns true if the durability is async, in which case there are no synchronous standbys. */
     private boolean isAsync() {
         return json.path("durability").asText().equals("async");
     }
 
-    /** The sentences below the table. */
+    /** Returns the problem messages that are printed below the status table. */
     List<String> problems() {
         return stream(json.path("problems"))
                 .map(problem -> problem.path("what").asText())
                 .toList();
     }
 
-    /** Those of them that are about this node. */
+    /** Returns the problem messages about the given node. */
     List<String> problemsOf(String node) {
         return stream(json.path("problems"))
                 .filter(problem -> problem.path("node").asText().equals(node))

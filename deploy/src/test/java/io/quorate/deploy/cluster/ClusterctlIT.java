@@ -11,17 +11,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What scripts and monitoring systems ask of clusterctl, on real nodes. */
+/** Tests on real nodes the clusterctl commands that scripts and monitoring systems use. */
 @ExtendWith(SharedCluster.class)
 class ClusterctlIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
-    /** Of monitoring plugins. */
+    /** The CRITICAL exit code of monitoring plugins. */
     private static final int CRITICAL = 2;
 
     @Test
     void a_cluster_that_stands_is_well_in_every_check(Incident incident) {
         LocalCluster cluster = incident.cluster();
-        // How full this machine's disk is, is no matter of the cluster's.
+        // The disk usage of the test machine must not affect the result.
         String thresholds = "check --warning=disk=0% --critical=disk=0%";
         // Without control groups the check "load" is a warning, which LoadProtectionIT expects.
         String allButLoad = " quorum primary sync pause backup role lag guard raft slots archive disk clock";
@@ -56,9 +56,9 @@ class ClusterctlIT {
         assertThat(cluster.run("clusterctl", plugin).stdout()).startsWith("QUORATE CRITICAL: " + standby + " role");
 
         incident.start(standby);
-        // On a busy machine a report may be late once more.
+        // On a busy machine another status report may be late.
         cluster.awaitThat(
-                standby + " is well again",
+                standby + " is OK again",
                 Incident.WRITABLE,
                 () -> cluster.run("clusterctl", plugin).exitCode() == 0);
     }

@@ -71,7 +71,7 @@ class CrashRestartIT {
                 AgentLog log = AgentLog.of(cluster.node(incident.primary()));
                 Path pipe = blockNextStart(cluster, incident.primary());
                 cluster.killPostmaster(incident.primary());
-                cluster.awaitThat("the restart is given up", Incident.WRITABLE, () -> log.contains("rule=\"N73\""));
+                cluster.awaitThat("the restart is abandoned", Incident.WRITABLE, () -> log.contains("rule=\"N73\""));
                 Files.delete(pipe);
 
                 incident.awaitSuccessor(load);

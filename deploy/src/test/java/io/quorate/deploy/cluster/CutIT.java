@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Cables are cut between hosts that all live: packets vanish, and nobody is told. Needs root, and a machine on which root may make
- * networks; is skipped elsewhere.
+ * Tests network partitions between running hosts, in which packets are dropped silently. Requires root and permission
+ * to create network namespaces, and is skipped otherwise.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("slow")
@@ -43,7 +43,8 @@ class CutIT {
     @BeforeAll
     void make_a_cluster_with_networks() throws IOException {
         Optional<String> obstacle = NodeNetwork.obstacle();
-        // A class that is skipped as a whole is counted nowhere, and its reason shown nowhere.
+        // A class that is skipped as a whole does not appear in the test counts, and the reason is not shown, so print
+        // it.
         obstacle.ifPresent(why -> System.out.println("CutIT is skipped: " + why));
         assumeTrue(obstacle.isEmpty());
         cluster = NetworkedCluster.up();
@@ -84,11 +85,11 @@ class CutIT {
             lonely.end();
             assertNothingAcknowledged(lonely, cut);
             assertNotWritableBeyondLease(lonely, cut);
-            assertFailover(report("primary cut off with a client" + lastYes(lonely, cut), load, lonely, rejoin));
+            assertFailover(report("primary partitioned with a client" + lastYes(lonely, cut), load, lonely, rejoin));
         }
     }
 
-    /** It cannot renew its lease, and still has a standby that acknowledges. */
+    /** The primary cannot renew its lease but still has a standby that acknowledges commits. */
     @Test
     void a_primary_that_reaches_a_standby_but_not_the_leader_of_raft_is_followed_when_its_lease_is_over()
             throws SQLException, IOException {
@@ -102,7 +103,7 @@ class CutIT {
             Duration rejoin = heal(primary);
             lonely.end();
             assertNotWritableBeyondLease(lonely, cut);
-            assertFailover(report("primary cut off from Raft's leader" + lastYes(lonely, cut), load, lonely, rejoin));
+            assertFailover(report("primary partitioned from the Raft leader" + lastYes(lonely, cut), load, lonely, rejoin));
         }
     }
 
@@ -119,7 +120,7 @@ class CutIT {
                     standby + " does not stream",
                     Incident.WRITABLE,
                     now -> now.isQuorum() && !now.isStreaming(standby));
-            assertNoFailover(report("primary and " + standby + " cut off from each other", load, null, heal(standby)));
+            assertNoFailover(report("primary and " + standby + " partitioned from each other", load, null, heal(standby)));
         }
     }
 
@@ -129,14 +130,15 @@ class CutIT {
         try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
             long cut = momentAfter(() -> cluster.network.cut(standby));
             awaitRowsBegunAfter(cut + LONGER_THAN_LEASE.toNanos(), load);
-            cluster.await(standby + " is out of reach", Incident.WRITABLE, now -> isOutOfReach(now, standby));
-            assertNoFailover(report("standby " + standby + " cut off", load, null, heal(standby)));
+            cluster.await(standby + " is unreachable", Incident.WRITABLE, now -> isOutOfReach(now, standby));
+            assertNoFailover(report("standby " + standby + " partitioned", load, null, heal(standby)));
         }
     }
 
     /**
-     * TCP would try again 51 s after the cut. Nobody leads meanwhile, so every connection of Raft has something to send. A failover may
-     * follow, and then a rewind, whose time says nothing about connections: a node is back when it has begun one.
+     * TCP would not retransmit until 51 s after the partition began. There is no Raft leader in the meantime, so every
+     * Raft connection has data to send. A failover and a rewind may follow. The duration of a rewind is unrelated to
+     * reconnecting, so a node counts as reconnected once it starts one.
      */
     @Test
     void nodes_that_were_all_cut_off_from_each_other_for_long_are_a_cluster_soon_after() throws SQLException {
@@ -144,32 +146,35 @@ class CutIT {
             cluster.namesBut(primary).forEach(cluster.network::cut);
             long cut = System.nanoTime();
             cluster.awaitThat(
-                    "the cut has lasted", Incident.STREAMS, () -> System.nanoTime() - cut > LONG_CUT.toNanos());
+                    "the partition has lasted long enough", Incident.STREAMS, () -> System.nanoTime() - cut > LONG_CUT.toNanos());
 
             long healed = momentAfter(cluster.network::heal);
             awaitRowsBegunAfter(healed, load);
-            cluster.await("all are back", Incident.STREAMS, this::areAllBack);
+            cluster.await("all nodes have reconnected", Incident.STREAMS, this::areAllBack);
             Duration back = Duration.ofNanos(System.nanoTime() - healed);
             cluster.awaitWhole();
             Duration whole = Duration.ofNanos(System.nanoTime() - healed);
 
-            report("all cut off for " + LONG_CUT.toSeconds() + " s", load, null, whole);
+            report("all partitioned for " + LONG_CUT.toSeconds() + " s", load, null, whole);
             assertThat(back).as(cluster::describe).isLessThan(AFTER_LONG_CUT);
         }
     }
 
-    /** Cuts the primary off for an election; a failover may come with it, after which anybody may lead, the new primary too. */
+    /**
+     * Makes a standby the Raft leader by partitioning the primary. This may cause a failover, after which any node can
+     * be the leader, including the new primary, so it retries.
+     */
     private void letStandbyLead() {
         for (int attempt = 0; attempt < ATTEMPTS && before.coordinator().equals(primary); attempt++) {
             cluster.network.cut(primary);
             cluster.await(
-                    "another leader of Raft",
+                    "another Raft leader",
                     Incident.WRITABLE,
                     now -> now.isQuorum() && cluster.namesBut(primary).contains(now.coordinator()));
             cluster.network.heal();
             await_a_whole_one();
         }
-        assertThat(before.coordinator()).as("leader of Raft").isNotEqualTo(primary);
+        assertThat(before.coordinator()).as("Raft leader").isNotEqualTo(primary);
     }
 
     private boolean areAllBack(ClusterStatus now) {
@@ -201,14 +206,14 @@ class CutIT {
                         && now.primary().filter(name -> !name.equals(primary)).isPresent());
     }
 
-    /** Returns how long it takes until this node streams. */
+    /** Ends the partition and returns how long it takes until the node streams again. */
     private Duration heal(String node) {
         long healed = momentAfter(cluster.network::heal);
         cluster.await(node + " streams", Incident.STREAMS, now -> now.isStreaming(node));
         return Duration.ofNanos(System.nanoTime() - healed);
     }
 
-    /** As {@link System#nanoTime} counts. */
+    /** Applies the change and returns the {@link System#nanoTime} after it. */
     private static long momentAfter(Runnable change) {
         change.run();
         return System.nanoTime();
@@ -216,24 +221,24 @@ class CutIT {
 
     private void awaitRowsBegunAfter(long moment, InsertLoad load) {
         cluster.awaitThat(
-                "rows for the client that reaches everybody",
+                "rows for the client that can reach all nodes",
                 Incident.WRITABLE,
                 () -> !load.acknowledgements().begunAfter(moment).isEmpty());
     }
 
-    /** One INSERT may have been under way: its row had reached a standby, and only the answer was still to come. */
+    /** One INSERT may have been in flight, with its row already on a standby and only the response outstanding. */
     private static void assertNothingAcknowledged(LonelyClient lonely, long cut) {
         assertThat(lonely.rows())
-                .as("asked for after the cut, and acknowledged")
+                .as("writes sent after the partition began and acknowledged")
                 .noneMatch(answer -> answer.begun() - cut > 0);
         assertThat(lonely.rows().stream().filter(answer -> answer.at() - cut > 0))
-                .as("acknowledged after the cut")
+                .as("writes acknowledged after the partition began")
                 .hasSizeLessThanOrEqualTo(1);
     }
 
     private static void assertNotWritableBeyondLease(LonelyClient lonely, long cut) {
         assertThat(lonely.writable())
-                .as("writable when the lease was over")
+                .as("writable after the lease expired")
                 .isNotEmpty()
                 .noneMatch(answer -> answer.begun() - cut > LEASE.toNanos());
     }
@@ -253,10 +258,10 @@ class CutIT {
     }
 
     /**
-     * Ends the load, notes the figures once the cluster stands again, and returns how it stands. Fails if a row is missing that was
-     * acknowledged, or if a server said yes in an epoch that was over.
+     * Stops the load, waits until the cluster is healthy, records the measurements and returns the status. Fails if an
+     * acknowledged row is missing or if a server responded as primary in an epoch that had ended.
      *
-     * @param lonely has ended; null if there was none
+     * @param lonely the isolated client, which must have been stopped, or null if there was none
      */
     private ClusterStatus report(String fault, InsertLoad load, @Nullable LonelyClient lonely, Duration rejoin)
             throws SQLException {
@@ -276,13 +281,13 @@ class CutIT {
         figures.add(figure);
         figure.assertNothingMissing();
         assertThat(EpochOrder.overtaken(answers))
-                .as("acknowledged after a later epoch had")
+                .as("acknowledged after a later epoch had acknowledged a write")
                 .isEmpty();
         if (lonely != null) {
             answers.addAll(lonely.writable());
         }
         assertThat(EpochOrder.begunTooLate(answers))
-                .as("yes in an epoch that was over")
+                .as("responses as primary in an epoch that had ended")
                 .isEmpty();
         return after;
     }

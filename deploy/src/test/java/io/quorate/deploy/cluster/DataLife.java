@@ -9,13 +9,18 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 
 /**
- * An agent takes a copy of its data directory for another directory, whose promises count for nothing, as it should. Where the copy takes the
- * place of the original for good, in a test, this tells the agent that it is the same.
+ * Makes an agent accept a copy of its data directory as the original. An agent correctly treats a copy as a new
+ * incarnation whose election promises are void. Tests that permanently replace the original with a copy use this class
+ * to update the incarnation record.
  */
 final class DataLife {
     private DataLife() {}
 
-    /** @param node the directory of a node that is stopped */
+    /**
+     * Updates the incarnation record to match the files in the node's current data directory.
+     *
+     * @param node the directory of a stopped node
+     */
     static void goesOnIn(Path node) throws IOException {
         Path record = node.resolve("state/postgres/incarnation");
         Path version = node.resolve("data/PG_VERSION");
@@ -25,7 +30,7 @@ final class DataLife {
                 + ((FileTime) Files.getAttribute(version, "unix:ctime")).toInstant() + " control="
                 + Files.getAttribute(control, "unix:ino") + " system=";
         String after = before.replaceFirst("inode=\\S+ changed=\\S+ control=\\S+ system=", identity);
-        assertThat(after).as("the record in " + record + ", brought up to date").contains(identity);
+        assertThat(after).as("the updated record in " + record).contains(identity);
         Files.writeString(record, after, StandardOpenOption.TRUNCATE_EXISTING);
     }
 }

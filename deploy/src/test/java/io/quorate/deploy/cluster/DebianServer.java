@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A server as Debian's packages make it, with its configuration outside of the data directory. Its owner knows nothing of Quorate. Closing it ends
- * it and removes everything.
+ * A PostgreSQL server laid out as by Debian's packages, with its configuration outside the data directory and not
+ * managed by Quorate. Closing it stops the server and removes all files.
  */
 final class DebianServer implements AutoCloseable {
     private final Path folder;
@@ -25,7 +25,7 @@ final class DebianServer implements AutoCloseable {
         this.server = new HandStart(LocalCluster.postgresPrograms(), home.resolve("data"), PortBases.free(1) + 1, home);
     }
 
-    /** It runs, with these lines in {@code conf.d}, and these in pg_hba.conf. */
+    /** Creates and starts a server with the given settings in {@code conf.d} and the given pg_hba.conf rules. */
     static DebianServer make(String settings, String clients) throws IOException {
         Path folder = Files.createTempDirectory("quorate").toRealPath();
         Leftovers.add(folder);
@@ -73,7 +73,7 @@ final class DebianServer implements AutoCloseable {
         return server.data();
     }
 
-    /** Where a tablespace may be. */
+    /** Creates a directory that can hold a tablespace. */
     Path newDirectory() throws IOException {
         return ServerAccount.newDirectory(home);
     }

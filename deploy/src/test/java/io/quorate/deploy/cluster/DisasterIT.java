@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every process of every node is killed, and not all nodes come back. */
+/** Tests recovery after every process on every node is killed and only some nodes come back. */
 @Tag("endurance")
 @ExtendWith(SharedCluster.class)
 class DisasterIT {
@@ -29,7 +29,7 @@ class DisasterIT {
             incident.awaitRows("some rows", load);
             incident.cluster().crashHosts(incident.cluster().names());
             startInOrder(incident, isPrimaryFirst, incident.primary(), standby);
-            incident.awaitRows("rows after everything", load);
+            incident.awaitRows("rows after the recovery", load);
             Duration rejoin = incident.start(late);
             incident.report("all killed, back: " + order(isPrimaryFirst, "primary", "standby"), load, rejoin);
         }
@@ -52,7 +52,7 @@ class DisasterIT {
         }
     }
 
-    /** Whoever has come back by then, more or less of it, in whatever order. */
+    /** Kills all nodes twice at random moments and restarts them in random order, however far they had recovered. */
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
@@ -70,12 +70,12 @@ class DisasterIT {
             cluster.crashHosts(order.subList(0, 2));
             Collections.shuffle(order, draws);
             order.forEach(cluster::start);
-            incident.awaitRows("rows with all", load);
+            incident.awaitRows("rows with all nodes", load);
             incident.report("all killed twice, " + round + ", back last: " + order, load, Duration.ZERO);
         }
     }
 
-    /** The one that is to be first runs when the other one is started. */
+    /** Starts two nodes, waiting until the first agent is running before starting the second. */
     private static void startInOrder(Incident incident, boolean isOneFirst, String one, String other) {
         LocalCluster cluster = incident.cluster();
         List<String> names = isOneFirst ? List.of(one, other) : List.of(other, one);

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Real nodes with eager failover. Their lease is so long that nothing which happens here can be its end, also on a busy machine. */
+/**
+ * Tests eager failover on real nodes. The lease is so long that no result can be caused by its expiry, even on a busy
+ * machine.
+ */
 @Tag("slow")
 class EagerFailoverIT {
     private static final Duration LEASE = Duration.ofSeconds(30);
@@ -63,7 +66,10 @@ class EagerFailoverIT {
         }
     }
 
-    /** One standby cannot write its promise, so the doubt stays open until the primary is back. */
+    /**
+     * Causes a false suspicion. One standby cannot write its promise, so the suspicion stays open until the primary is
+     * back.
+     */
     private static void raiseFalseAlarm(Incident incident) throws IOException, SQLException {
         LocalCluster cluster = incident.cluster();
         long postmaster = cluster.processes(incident.primary()).postmaster();
@@ -76,7 +82,7 @@ class EagerFailoverIT {
             cluster.succeed("freeze", incident.primary(), "host");
             Path promise = promise(cluster, promising);
             cluster.awaitThat(
-                    promising + " has promised in a doubt",
+                    promising + " has made a promise for the suspicion",
                     LEASE,
                     () -> Files.exists(promise) && Files.readString(promise).contains("renewals"));
             cluster.succeed("thaw", incident.primary());
@@ -102,7 +108,10 @@ class EagerFailoverIT {
                 ClusterPlace.ofOne(SHAPE.nodes()), SHAPE, Map.of("QUORATE_LEASE_DURATION", LEASE.toSeconds() + "s"));
     }
 
-    /** The log is not led from the primary's host, whose loss would add an election. */
+    /**
+     * Waits until the Raft leader is not on the primary's host, because losing that host would otherwise add a Raft
+     * election.
+     */
     private Incident settled(LocalCluster cluster) {
         cluster.await(
                 "a standby coordinates",

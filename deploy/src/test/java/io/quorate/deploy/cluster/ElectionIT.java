@@ -15,14 +15,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Who may become primary when the nodes hold unequally much, and when nobody may. */
+/** Tests which node may become primary when the nodes have different amounts of WAL, and when no node may. */
 @Tag("endurance")
 @ExtendWith(SharedCluster.class)
 class ElectionIT {
-    /** A choice does not wait longer than 5 s for a node that has not reported. */
+    /** An election waits at most 5 s for a node that has not reported. */
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(6);
 
-    /** Beyond all that a choice waits for, with an election of the Raft leader before it. */
+    /** Longer than all waits of an election, including a preceding Raft leader election. */
     private static final Duration CHOICE = Duration.ofSeconds(15);
 
     @ParameterizedTest(allowZeroInvocations = true)
@@ -34,8 +34,8 @@ class ElectionIT {
         String holds = incident.standbys().get(1);
         try (InsertLoad load = incident.load()) {
             cluster.crash(wins, "host");
-            // Whom writes wait for changes now: a standby whose replay is blocked in that moment loses its connection,
-            // and finds no way back.
+            // The synchronous standbys change now. A standby whose replay is blocked at that moment loses its
+            // connection and cannot reconnect, so wait for the change first.
             cluster.await(
                     "writes wait for " + holds + " alone",
                     Incident.WRITABLE,
@@ -47,7 +47,7 @@ class ElectionIT {
                 cluster.crash(incident.primary(), "host");
                 cluster.start(wins);
                 cluster.await(
-                        "nobody is primary, or the next one is",
+                        "there is no primary, or the next epoch has begun",
                         Incident.WRITABLE,
                         now -> hasQuorumAndNoPrimary(now) || isNext(incident, now));
                 if (cluster.isWithin(LONGEST_WAIT, now -> isNext(incident, now))) {
@@ -104,7 +104,7 @@ class ElectionIT {
             cluster.crash(incident.primary(), "host");
             cluster.start(down);
             String outcome = startLastIfRefused(incident, incident.primary());
-            incident.awaitRows("rows after everything", load);
+            incident.awaitRows("rows after the recovery", load);
             cluster.start(incident.primary());
             String text = "back from alone, " + round + " (for " + back.toMillis() + " ms, " + outcome + ")";
             incident.report(text, load, Duration.ZERO);
@@ -130,16 +130,19 @@ class ElectionIT {
             cluster.await("two of three, and no primary", Incident.WRITABLE, ElectionIT::hasQuorumAndNoPrimary);
             assertThat(cluster.isWithin(
                             CHOICE, now -> now.isQuorum() && now.primary().isPresent()))
-                    .as("somebody becomes primary without the acknowledged rows")
+                    .as("a node becomes primary without the acknowledged rows")
                     .isFalse();
             cluster.start(incident.primary());
-            incident.awaitRows("rows after everything", load);
-            incident.report("directory lost by who acknowledged, " + round, load, Duration.ZERO);
+            incident.awaitRows("rows after the recovery", load);
+            incident.report("synchronous standby lost its directory, " + round, load, Duration.ZERO);
             LocalCluster.remove(lost);
         }
     }
 
-    /** Both outcomes are right: somebody who surely has everything is chosen, or nobody before the last node is back. */
+    /**
+     * Starts the last node if no primary is elected without it. Both outcomes are correct: either a node that certainly
+     * has all acknowledged writes is elected, or no node is until the last one is back.
+     */
     private static String startLastIfRefused(Incident incident, String last) {
         LocalCluster cluster = incident.cluster();
         if (cluster.isWithin(CHOICE, now -> isPrimarySomebodyBut(now, last))) {

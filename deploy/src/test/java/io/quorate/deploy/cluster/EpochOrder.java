@@ -5,11 +5,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** No epoch says yes any more when a later one has begun to: the order that a fence has to keep, seen by clients on one clock. */
+/**
+ * Checks the order that fencing must guarantee, as observed by clients on one clock: once a later epoch has responded
+ * successfully, no earlier epoch does.
+ */
 final class EpochOrder {
     private EpochOrder() {}
 
-    /** Those that were asked for after a later epoch had said yes, and were given all the same. */
+    /** Returns the successful responses to requests that were sent after a later epoch had first responded. */
     static List<Answer> begunTooLate(Collection<Answer> answers) {
         Map<Long, Long> first = firstAnswers(answers);
         return answers.stream()
@@ -18,8 +21,9 @@ final class EpochOrder {
     }
 
     /**
-     * Those that arrived after a later epoch had said yes, whenever they were asked for. What was under way at that time may have been
-     * decided before, and told only now; such a row must not be missing, more can not be asked.
+     * Returns the responses that arrived after a later epoch had first responded, regardless of when the request was
+     * sent. A request in flight at that time may have been committed earlier and only reported later. The only
+     * requirement for such a row is that it is not lost.
      */
     static List<Answer> overtaken(Collection<Answer> answers) {
         Map<Long, Long> first = firstAnswers(answers);

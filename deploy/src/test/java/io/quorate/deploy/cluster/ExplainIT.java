@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Whatever becomes of a cluster in an eventful hour, the people who come afterwards are told why. */
+/** Checks that the event log explains every failover, switchover, refusal and rejoin afterwards. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
 class ExplainIT {
     private static final Path RULES = LocalCluster.SCRIPTS.resolve("../../node-agent/rules.md");
     private static final Pattern RULE = Pattern.compile("(?m)^\\| ([A-Z][0-9]{2}) \\|");
-    /** Starts behind the fence, clones, rewinds, follows. */
+    /** The rules that start the server fenced, clone, rewind and follow the primary. */
     private static final Set<String> REJOIN = Set.of("N41", "N44", "N48", "N49", "N50");
 
     private static final int REFUSED = 1;
@@ -41,7 +41,7 @@ class ExplainIT {
         assertThat(switched.primary()).contains(first);
         cluster.crash(second, "host");
         cluster.await(
-                second + " is missed",
+                second + " is unreachable",
                 Incident.WRITABLE,
                 now -> now.state(second).equals("unreachable"));
         refuse(cluster, "switchover", second);
@@ -52,7 +52,7 @@ class ExplainIT {
 
         long epoch = incident.before().epoch();
         cluster.awaitThat(
-                "the last rejoin is told",
+                "the last rejoin is in the event log",
                 Incident.STREAMS,
                 () -> events(cluster).stream()
                         .anyMatch(event ->
@@ -70,7 +70,7 @@ class ExplainIT {
         assertExplained(cluster, events);
     }
 
-    /** Returns who is primary instead. */
+    /** Crashes and restarts the primary's host, and returns the new primary. */
     private static String loseAndStart(Incident incident, String primary) {
         LocalCluster cluster = incident.cluster();
         cluster.crash(primary, "host");
@@ -104,8 +104,10 @@ class ExplainIT {
     }
 
     /**
-     * @param epoch in which it was decided
-     * @param person part of who asked for it; empty where nobody did
+     * Asserts that a matching event with a rule and facts was recorded.
+     *
+     * @param epoch the epoch in which the decision was made
+     * @param person a substring of the requester's name, or empty if the decision was automatic
      */
     private static void assertTold(
             List<JsonNode> events, String what, long epoch, String person, Predicate<JsonNode> isIt) {
@@ -118,11 +120,11 @@ class ExplainIT {
         assertThat(event.path("rule").asText("")).as("rule of " + event).isNotEmpty();
         assertThat(event.path("facts")).as("facts of " + event).isNotEmpty();
         assertThat(event.path("requested_by").asText(""))
-                .as("who asked for " + event)
+                .as("requester of " + event)
                 .contains(person);
     }
 
-    /** One by one, as somebody would ask; each rule is one that can be looked up. */
+    /** Runs {@code explain} for each event, as a user would, and checks that each rule is documented in rules.md. */
     private static void assertExplained(LocalCluster cluster, List<JsonNode> events) throws IOException {
         Set<String> rules = RULE.matcher(Files.readString(RULES))
                 .results()

@@ -15,18 +15,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What becomes of writes when a part of the primary is lost, and of the primary when that part is back.
+ * Tests what happens to writes when a component of the primary fails, and to the old primary when that component is
+ * back.
  *
- * <p>The bounds of the gaps are those that a busy machine keeps too; a quiet one needs less than 1 s without, and little more than the lease
- * with an expiry. The table at the end of the run has the figures.
+ * <p>The limits on the write outage are loose enough for a busy machine. On an idle machine the outage is under 1 s if
+ * no lease has to expire, and slightly longer than the lease duration otherwise. The table at the end of the run shows
+ * the measurements.
  */
 @ExtendWith(SharedCluster.class)
 class FailoverIT {
-    /** The default of lease.duration, as in the files that {@code up} writes. */
+    /** The default of {@code lease.duration}, which the files written by {@code up} use. */
     private static final Duration LEASE = Duration.ofSeconds(6);
-    /** For an election of the Raft leader, the choice, the promotion, and clients that wait 1 s for a connection, on a busy machine. */
+    /**
+     * Allows, on a busy machine, for a Raft leader election, choosing and promoting a primary, and clients with a
+     * connection timeout of 1 s.
+     */
     private static final Duration AFTER_EXPIRY = LEASE.plusSeconds(15);
-    /** Nothing has to expire, the holder itself releases: the history tells that better than the gap of a busy machine. */
+    /**
+     * The limit when the holder releases the lease, so that nothing has to expire. On a busy machine the history is
+     * better evidence of that than the length of the outage.
+     */
     private static final Duration AFTER_RELEASE = Duration.ofSeconds(10);
 
     private static final Duration REJOIN = Duration.ofSeconds(30);
@@ -44,7 +52,7 @@ class FailoverIT {
         }
     }
 
-    /** It would not notice the end of its postmaster before its statement ends. */
+    /** A busy session does not notice that its postmaster has exited until its statement finishes. */
     @Tag("slow")
     @Test
     void a_session_that_outlives_the_postmaster_holds_no_failover_up(Incident incident) throws Exception {
@@ -58,7 +66,7 @@ class FailoverIT {
             new Thread(busy, "busy-session").start();
             Path serverLog = cluster.node(incident.primary()).resolve("state/postgres/log/postgresql.log");
             cluster.awaitThat(
-                    "it is busy", REJOIN, () -> Files.readString(serverLog).contains("LOG:  busy"));
+                    "the session is busy", REJOIN, () -> Files.readString(serverLog).contains("LOG:  busy"));
 
             cluster.killPostmaster(incident.primary());
 

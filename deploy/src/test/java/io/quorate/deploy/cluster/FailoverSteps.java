@@ -8,13 +8,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** When the steps of a change of the primary were reached, by the time stamps in the agents' own logs. All nodes have this machine's clock. */
+/**
+ * Measures the steps of a change of primary from the timestamps in the agent logs. All nodes use this machine's clock.
+ */
 final class FailoverSteps {
-    /** In their order. Each step ends with the first line, on any node, of the rule that begins the next one. */
+    /**
+     * The steps, in order. Each step ends with the first log line, on any node, of the rule that starts the next step.
+     */
     private static final List<Step> STEPS = List.of(
-            new Step("death seen", "rule=\"N15\""),
-            new Step("vacancy seen by a standby", "rule=\"N46\""),
-            new Step("doubted", "rule=\"N66\""),
+            new Step("failure detected", "rule=\"N15\""),
+            new Step("missing lease holder seen by a standby", "rule=\"N46\""),
+            new Step("suspected", "rule=\"N66\""),
             new Step("promises complete", "action=\"GrantLease"),
             new Step("granted and renewed", "rule=\"N34\""),
             new Step("promoted and recorded", "rule=\"N50\""),
@@ -25,14 +29,16 @@ final class FailoverSteps {
 
     private record Step(String name, String text) {}
 
-    /** From now on. */
+    /** Starts reading the agent logs at their current end. */
     FailoverSteps(LocalCluster cluster) {
         logs = cluster.names().stream()
                 .map(name -> AgentLog.of(cluster.node(name)))
                 .toList();
     }
 
-    /** How long each step took, of a pause between these two answers. A step that this change did not have is left out. */
+    /**
+     * Returns how long each step took during the outage between the two answers. Steps that did not occur are omitted.
+     */
     Map<String, Duration> between(Answer last, Answer first) {
         Instant now = Instant.now();
         long nanos = System.nanoTime();
@@ -50,7 +56,7 @@ final class FailoverSteps {
                 before = reached.get();
             }
         }
-        took.put("client let in, and its row acknowledged", Duration.between(before, end));
+        took.put("client connected and its row acknowledged", Duration.between(before, end));
         return took;
     }
 }

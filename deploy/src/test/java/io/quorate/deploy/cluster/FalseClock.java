@@ -7,15 +7,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What all programs of a node take for the time of day, by libfaketime, which {@code deploy/local/verify --all} installs. Monotonic clocks stay
- * right.
+ * Shifts the wall clock of all programs of a node with libfaketime, which {@code deploy/local/verify --all} installs.
+ * Monotonic clocks are not affected.
  *
- * @param error as faketime(1) has it: {@code -365d}
+ * @param error the offset in the format of faketime(1), such as {@code -365d}
  */
 record FalseClock(String error) {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 
-    /** As {@code start} does it, but for the environment. The loader replaces $LIB (ld.so(8)). */
+    /**
+     * Starts a node as {@code start} does, but with a different environment. The dynamic loader expands $LIB (see
+     * ld.so(8)).
+     */
     private static final String START = """
             cd "$1" && . ./lib.sh && . ./cluster.sh && . ./processes.sh
             take_directory anywhere
@@ -29,7 +32,7 @@ record FalseClock(String error) {
             await_agent "$2"
             """;
 
-    /** Starts a node that is down; it keeps this clock until it is down again. */
+    /** Starts a stopped node, which keeps this clock until it stops again. */
     void start(LocalCluster cluster, String node) {
         ProgramRun run = ProgramRun.of(
                 Map.of("QUORATE_LOCAL_DIR", cluster.directory.toString(), "HOME", "/nonexistent"),

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node whose clock is a year wrong is a node like any other: no date in a certificate, and none in the log, keeps it out. */
+/**
+ * Tests that a node whose clock is wrong by a year works like any other. No date in a certificate or in the Raft log
+ * excludes it.
+ */
 @Tag("slow")
 class FalseClockIT {
     private static final long MOST_OF_A_YEAR = Duration.ofDays(360).toSeconds();
@@ -25,12 +28,12 @@ class FalseClockIT {
             cluster.crash(node, "host");
             restart(cluster, clock, node);
             assertThat(cluster.run("clusterctl", "check").stdout())
-                    .as("what its agent takes for the time")
+                    .as("the clock check of its agent")
                     .containsPattern(node + " +clock +CRITICAL");
 
             Incident loss = Incident.in(cluster, figures);
             try (InsertLoad load = loss.load()) {
-                // Two are left, and nobody leads without the votes of both.
+                // Two nodes remain, so a leader needs the votes of both.
                 cluster.crash(loss.primary(), "host");
                 loss.awaitSuccessor(load);
                 loss.report("host killed, clock of " + node + " " + error, load, loss.start(loss.primary()));
@@ -42,7 +45,7 @@ class FalseClockIT {
             Incident end = Incident.in(cluster, figures);
             assertThat(end.primary()).isEqualTo(node);
             try (InsertLoad load = end.load()) {
-                end.awaitRows("rows on the node with the false clock", load);
+                end.awaitRows("rows on the node with the skewed clock", load);
                 cluster.crash(node, "host");
                 end.awaitSuccessor(load);
                 end.report("host killed, its clock " + error, load, restart(cluster, clock, node));
@@ -51,10 +54,10 @@ class FalseClockIT {
         System.out.print(figures.text());
     }
 
-    /** Returns how long it takes until the node streams. */
+    /** Restarts the node with the skewed clock and returns the time until it streams. */
     private static Duration restart(LocalCluster cluster, FalseClock clock, String node) throws SQLException {
-        // What it said before it went down counts for two seconds more.
-        cluster.await(node + " is not taken for a standby any more", Incident.STREAMS, now -> !now.isStreaming(node));
+        // The last report of the node stays valid for two seconds after it went down.
+        cluster.await(node + " is no longer reported as a standby", Incident.STREAMS, now -> !now.isStreaming(node));
         long start = System.nanoTime();
         clock.start(cluster, node);
         cluster.await(node + " streams", Incident.STREAMS, now -> now.isStreaming(node));

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Nobody but the holder of a live lease accepts writes, also when somebody starts or promotes PostgreSQL by hand. */
+/**
+ * Tests that only the holder of a valid lease accepts writes, even if an operator starts or promotes PostgreSQL
+ * manually.
+ */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
 class FencingIT {
@@ -57,7 +60,7 @@ class FencingIT {
             cluster.crash(primary, "host");
             incident.awaitSuccessor(load);
             assertReadOnlyByHand(incident, primary, load.table());
-            // And left running, as somebody would who thinks that it is needed.
+            // This time the server is left running, as by an operator who thinks that it is needed.
             ProgramRun again = HandStart.on(cluster, primary).start();
             assertRefusesRows(cluster, primary, load.table(), again);
             cluster.start(primary);
@@ -68,9 +71,9 @@ class FencingIT {
     }
 
     /**
-     * A cluster in the middle of its troubles: the host of the old primary is down since another node became primary.
+     * The state of a cluster after a failover, while the host of the old primary is still down.
      *
-     * @param third the node that was neither
+     * @param third the node that is neither the old nor the current primary
      */
     private record TwoPrimaries(String old, String current, String third) {
         static TwoPrimaries of(Incident incident, InsertLoad load) {
@@ -85,7 +88,7 @@ class FencingIT {
         }
     }
 
-    /** Neither to us nor to the application, which tries all the time. */
+    /** Asserts that no server accepts writes, either from this test or from the application, which keeps trying. */
     private static void assertNobodyWrites(Incident incident, TwoPrimaries two, InsertLoad load)
             throws IOException, SQLException {
         incident.awaitGone(two.current());

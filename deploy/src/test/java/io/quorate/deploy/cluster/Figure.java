@@ -6,15 +6,17 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * What a fault has cost.
+ * The measured cost of a fault.
  *
- * @param fault what was done
- * @param raftLeader which node led Raft before, and whether it was the primary's: then an election is part of the gap
+ * @param fault a description of the fault
+ * @param raftLeader the Raft leader before the fault, and whether it was on the primary's node, in which case the gap
+ *     includes an election
  * @param gap the longest time between two acknowledged rows
- * @param rejoin from when the lost node was started, or else from the fault, until it was a streaming standby; zero if none was lost
- * @param epoch afterwards
- * @param acknowledged how many rows were
- * @param missing those of them that the primary does not have afterwards
+ * @param rejoin the time from the start of the lost node (or else from the fault) until it was a streaming standby, or
+ *     zero if no node was lost
+ * @param epoch the epoch after the fault
+ * @param acknowledged the number of acknowledged rows
+ * @param missing the acknowledged rows that the primary lacks after the fault
  */
 record Figure(
         String fault,

@@ -3,7 +3,7 @@ package io.quorate.deploy.cluster;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a run has measured, one line for each fault, for the eyes of people. */
+/** A human-readable table of the measurements of a run, with one line per fault. */
 final class FigureTable {
     private static final String ROW = "%-74s %8s %10s %7s %7s %8s  %s%n";
 
@@ -14,7 +14,7 @@ final class FigureTable {
         figures.add(figure);
     }
 
-    /** A heading and a line for each figure; empty if there is none. */
+    /** Returns a heading and one line per measurement, or an empty string if there are none. */
     synchronized String text() {
         if (figures.isEmpty()) {
             return "";
@@ -29,7 +29,7 @@ final class FigureTable {
         return figures.size();
     }
 
-    /** The lines of what was added since there were so many. */
+    /** Returns the lines that were added since the table had the given size. */
     synchronized List<String> since(int size) {
         return figures.subList(size, figures.size()).stream()
                 .map(figure -> row(figure).strip().replaceAll(" {2,}", "  "))

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The rounds that have passed, in a file, so that a long run that was broken off goes on where it was. The file is that of the profile
- * {@code endurance}, below {@code target}: {@code mvn clean} begins anew.
+ * Records passed rounds in a file so that an interrupted long run can resume. The {@code endurance} profile puts the
+ * file below {@code target}, so {@code mvn clean} starts over.
  *
- * @param file nothing: everything is run, and nothing is noted
+ * @param file the file, or empty to run all rounds and record nothing
  */
 record FinishedRounds(Optional<Path> file) {
     private static final String SETTING = "endurance.record";
@@ -24,7 +24,7 @@ record FinishedRounds(Optional<Path> file) {
                 .map(Path::of));
     }
 
-    /** Is this a long run? */
+    /** Returns true if rounds are recorded, which means that this is a long run. */
     static boolean areKept() {
         return ofThisBuild().file.isPresent();
     }
@@ -35,7 +35,7 @@ record FinishedRounds(Optional<Path> file) {
                 .orElse(false);
     }
 
-    /** With what it has measured. */
+    /** Records a round as passed, with its measurements. */
     void add(Method test, int round, List<String> figures) {
         file.ifPresent(path -> append(path, key(test, round) + String.join("; ", figures) + System.lineSeparator()));
     }

@@ -15,7 +15,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 
-/** The real PgBouncer in transaction mode with the packaged {@code clusterctl follow}, set up as the manual says. Closing it ends all that it started. */
+/**
+ * Runs the real PgBouncer in transaction mode with the packaged {@code clusterctl follow}, set up as the manual
+ * describes. Closing the pool stops all programs that it started.
+ */
 final class FollowedPool implements AutoCloseable {
     static final Duration SOON = Duration.ofSeconds(40);
 
@@ -51,7 +54,7 @@ final class FollowedPool implements AutoCloseable {
         Leftovers.add(onExit);
     }
 
-    /** It is told of one agent only, and learns the others. */
+    /** Starts {@code clusterctl follow} with the address of only one agent. It discovers the others. */
     ForeignProgram startFollower(String... options) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 cluster.directory.resolve("dist/bin/clusterctl").toString(),
@@ -62,7 +65,7 @@ final class FollowedPool implements AutoCloseable {
                 "--access=" + Question.access(cluster.directory),
                 "--endpoints=127.0.0.1:" + cluster.apiPort("n1")));
         command.addAll(List.of(options));
-        // With options of its own, as its unit has them, it leaves no record of its classes anywhere.
+        // With explicit JVM options, as in its systemd unit, the program writes no class data archive.
         return start(
                 ServerAccount.command(command),
                 Map.of(
@@ -72,7 +75,7 @@ final class FollowedPool implements AutoCloseable {
                         "-Xmx48m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData"));
     }
 
-    /** Once its follower has written the file; returns when that steers it. */
+    /** Starts PgBouncer once the follower has written the database file, and waits until the follower controls it. */
     ForeignProgram startPgBouncer(ForeignProgram follower) throws IOException {
         Waiting.until("the file is there", SOON, () -> Files.exists(home.resolve("databases.ini")), this::describe);
         Path users = Files.writeString(home.resolve("userlist.txt"), "\"app\" \"" + password + "\"\n");
@@ -86,7 +89,7 @@ final class FollowedPool implements AutoCloseable {
         return pgBouncer;
     }
 
-    /** Until it gets SIGALRM, which ends it as its time would. */
+    /** Starts pgbench. SIGALRM stops it as if its time limit had expired. */
     ForeignProgram startPgbench(String... options) throws IOException {
         List<String> command = new ArrayList<>(
                 List.of(LocalCluster.postgresPrograms().resolve("pgbench").toString(), "-h", "127.0.0.1", "-U", "app"));
@@ -103,12 +106,17 @@ final class FollowedPool implements AutoCloseable {
         return started.element();
     }
 
-    /** Without statements that are prepared on a server: the next transaction may have another one. */
+    /**
+     * Returns a JDBC URL without server-side prepared statements, because the next transaction may run on another
+     * server.
+     */
     String jdbcUrl(Duration patience) {
         return cluster.jdbcUrlAt(port, patience) + "&prepareThreshold=0";
     }
 
-    /** Of the server that a new client's transaction runs on; 0 when it does not within two seconds. */
+    /**
+     * Returns the port of the server that runs a new client's transaction, or 0 if it does not run within two seconds.
+     */
     int serverPort() {
         try (ServerProbe probe = new ServerProbe(jdbcUrl(Duration.ofSeconds(2)))) {
             return Integer.parseInt(requireNonNull(probe.value("SELECT inet_server_port()")));
@@ -119,7 +127,7 @@ final class FollowedPool implements AutoCloseable {
 
     void awaitServer(String node) {
         Waiting.until(
-                "the pool leads to " + node, SOON, () -> serverPort() == cluster.postgresPort(node), this::describe);
+                "the pool points to " + node, SOON, () -> serverPort() == cluster.postgresPort(node), this::describe);
     }
 
     void awaitWords(ForeignProgram program, String words) {

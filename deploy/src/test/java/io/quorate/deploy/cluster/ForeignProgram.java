@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A program of the operating system's packages that runs until it is closed, in a directory of its own with the file that it is configured by. */
+/**
+ * A program from an operating system package. It runs until it is closed, in its own directory with its configuration
+ * file.
+ */
 final class ForeignProgram implements AutoCloseable {
     private static final Duration END = Duration.ofSeconds(10);
 
@@ -25,14 +28,18 @@ final class ForeignProgram implements AutoCloseable {
         this.process = process;
     }
 
-    /** @param name of the program and of its package */
+    /**
+     * Starts a packaged program.
+     *
+     * @param name the name of both the program and its package
+     */
     static ForeignProgram start(String name, Path directory, List<String> arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(find(name).toString()));
         command.addAll(arguments);
         return start(command, Map.of(), directory);
     }
 
-    /** Any program, with these variables besides those of the tests. */
+    /** Starts any command, with the given variables added to the environment of the tests. */
     static ForeignProgram start(List<String> command, Map<String, String> environment, Path directory)
             throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command);
@@ -44,7 +51,10 @@ final class ForeignProgram implements AutoCloseable {
         return new ForeignProgram(directory, process);
     }
 
-    /** These tests are no use without, so nothing is skipped. */
+    /**
+     * Finds an installed program. A missing program fails the test instead of skipping it, because the test is useless
+     * without it.
+     */
     static Path find(String name) {
         return Stream.of("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin")
                 .map(folder -> Path.of(folder, name))
@@ -63,11 +73,11 @@ final class ForeignProgram implements AutoCloseable {
     }
 
     int awaitExitCode(Duration deadline) {
-        Waiting.until("the program ends", deadline, () -> !process.isAlive(), this::describe);
+        Waiting.until("the program exits", deadline, () -> !process.isAlive(), this::describe);
         return process.exitValue();
     }
 
-    /** Whether it runs and what it said, for the message of a failure. */
+    /** Returns whether the program is running and its output, for a failure message. */
     String describe() {
         try {
             return "running: " + process.isAlive() + "\n" + Files.readString(log(directory));

@@ -12,9 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A cluster that is founded once, and whose files are kept as soon as a class wants a copy for itself: a copy starts within seconds. The
- * original and all copies live in the same place and have the same addresses. Two at a time would be one cluster twice: the next one ends the
- * one before.
+ * A cluster that is bootstrapped once. Its files are saved as soon as a test class needs its own copy, and a copy
+ * starts within seconds.
+ *
+ * <p>The original and all copies use the same path and addresses, so only one can run at a time. Starting a copy stops
+ * the previous one.
  */
 final class FoundedCluster {
     /** Lets a crash of PostgreSQL cause a failover although the previous test or round has just caused one. */
@@ -44,12 +46,12 @@ final class FoundedCluster {
         return known;
     }
 
-    /** One that every class leaves whole to the next one. */
+    /** Returns a shared cluster, which every test class must leave healthy for the next. */
     LocalCluster shared() throws IOException {
         return Files.exists(saved) ? copy() : start();
     }
 
-    /** One that may be damaged for good. */
+    /** Returns a copy that the test may damage permanently. */
     LocalCluster copy() throws IOException {
         if (!Files.exists(saved)) {
             save();
@@ -79,7 +81,10 @@ final class FoundedCluster {
         return started;
     }
 
-    /** The place may hold what a test has left there: a purge removes what the cluster has made, and nothing else. */
+    /**
+     * Copies a directory. The target may contain files left by a test, because a purge removes only what the cluster
+     * created.
+     */
     private static void copy(Path from, Path to) {
         ProgramRun run = ProgramRun.of(
                 Map.of(),

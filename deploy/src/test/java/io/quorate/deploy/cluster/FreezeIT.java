@@ -11,13 +11,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** What stands still and wakes up later, believing the past: the primary's agent, its whole host, or everybody but the primary. */
+/**
+ * Tests processes that are suspended and later resume with stale state: the primary's agent, its whole host, or all
+ * nodes except the primary.
+ */
 @Tag("endurance")
 @ExtendWith(SharedCluster.class)
 class FreezeIT {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration TWO_AND_A_HALF_LEASES = Duration.ofSeconds(15);
-    /** Once in a long run. */
+    /** This freeze duration is used once in a long run. */
     private static final Duration LONG = Duration.ofSeconds(90);
 
     private static final int CLIENTS = 3;
@@ -71,8 +74,8 @@ class FreezeIT {
     }
 
     /**
-     * As if the cables of the primary's host had been pulled, its clients being on its side: nobody else answers, but nobody takes over
-     * either. That takes networks that can be cut: see {@link CutIT}.
+     * Simulates a primary that is isolated together with its clients. No other node answers, but none takes over
+     * either. A takeover needs networks that can be partitioned: see {@link CutIT}.
      */
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)

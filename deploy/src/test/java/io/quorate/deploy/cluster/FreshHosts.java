@@ -16,9 +16,9 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * Hosts on which PostgreSQL and Quorate are installed, and nothing is configured. Each has {@link NodeNetwork a network of its own}, and, by the
- * variables of its environment, its own places in the stead of {@code /etc/quorate} and {@code /var/lib/quorate}. Closing it ends every process of
- * them and removes them.
+ * Simulates hosts on which PostgreSQL and Quorate are installed but not configured. Each host has
+ * {@link NodeNetwork its own network}, and environment variables give it its own paths instead of {@code /etc/quorate}
+ * and {@code /var/lib/quorate}. Closing kills all their processes and removes the hosts.
  */
 final class FreshHosts implements AutoCloseable {
     private static final int API = 7401;
@@ -46,28 +46,30 @@ final class FreshHosts implements AutoCloseable {
         return network.address(host);
     }
 
-    /** A line in a shell of that host, as the servers' user. */
+    /** Runs a command line on the host as the server user, and records it as typed by the operator. */
     ProgramRun type(String host, String line) {
         typed.add(line);
         return shell(host, line);
     }
 
-    /** What would have made no difference. */
+    /** Runs a command line without recording it, for commands that the setup does not need. */
     ProgramRun tryInVain(String host, String line) {
         return shell(host, line);
     }
 
-    /** Nothing has been written there. */
+    /** Returns true if nothing has been written on the host. */
     boolean isFresh(String host) {
         return Files.notExists(directory.resolve(host));
     }
 
-    /** Every line so far. */
+    /** Returns all command lines recorded so far. */
     List<String> typed() {
         return List.copyOf(typed);
     }
 
-    /** As the operating system does it: the same on every host, and always. Returns when the agent listens. */
+    /**
+     * Starts the agent as the service manager would, with the same command on every host, and waits until it listens.
+     */
     void startService(String host) {
         ProgramRun run = shell(host, "setsid --fork quorate-agent run </dev/null >>" + log(host) + " 2>&1");
         if (run.exitCode() != 0) {
@@ -126,14 +128,14 @@ final class FreshHosts implements AutoCloseable {
         Waiting.until(what, deadline, condition, this::describe);
     }
 
-    /** The status and the end of every log, for the message of a failure. */
+    /** Returns the cluster status and the end of every log, for a failure message. */
     private String describe() {
         StringBuilder text = new StringBuilder(ask("status").output());
         names.forEach(host -> text.append(LocalCluster.end(log(host))));
         return text.toString();
     }
 
-    /** All that anybody can read later of what went on. */
+    /** Returns everything that can be read afterwards: the event log and all agent logs. */
     String records() {
         StringBuilder text = new StringBuilder(ask("--timeout", "20s", "events").output());
         for (String host : names) {
@@ -167,7 +169,9 @@ final class FreshHosts implements AutoCloseable {
         LocalCluster.remove(directory);
     }
 
-    /** Its server is asked to end, and given some time: one that is killed leaves shared memory behind. */
+    /**
+     * Stops all processes of the host. PostgreSQL is given time to exit, because a killed server leaks shared memory.
+     */
     void stop(String host) {
         NodeProcesses processes = new NodeProcesses(data(host));
         List<Long> servers = processes.postgres();
@@ -178,7 +182,7 @@ final class FreshHosts implements AutoCloseable {
         try {
             Awaitility.await().atMost(STOP).until(() -> processes.postgres().isEmpty());
         } catch (ConditionTimeoutException e) {
-            System.out.println("PostgreSQL of " + host + " does not end, and is killed");
+            System.out.println("PostgreSQL on " + host + " did not exit and will be killed");
         }
     }
 }

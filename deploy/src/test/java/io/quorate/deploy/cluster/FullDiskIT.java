@@ -190,7 +190,7 @@ class FullDiskIT {
         return pids;
     }
 
-    /** Returns the empty string between two agents. */
+    /** Returns the PID of the node's agent, or an empty string while the agent restarts. */
     private static String agent(LocalCluster cluster, String name) throws IOException {
         Path file = cluster.node(name).resolve("agent.pid");
         return Files.exists(file) ? Files.readString(file).strip() : "";

@@ -7,20 +7,20 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The guards of one node, found by what they were told.
+ * Finds the guard processes of one node by their command-line arguments.
  *
- * @param lease the directory of the deadline that they read
+ * @param lease the directory with the deadline file that the guards read
  */
 record GuardProcesses(Path lease) {
     private static final String PROGRAM = "/guard.sh";
 
-    /** On the clock by which guards go: time since the machine's start, its sleep included. */
+    /** Returns the current time on the guards' clock, which is the time since boot, including suspend. */
     static Duration now() throws IOException {
         String uptime = Files.readString(Path.of("/proc/uptime"));
         return Duration.ofMillis(Math.round(Double.parseDouble(uptime.split(" ", 2)[0]) * 1000));
     }
 
-    /** When they end the server, on that clock; zero while there is no time set. */
+    /** Returns the time on the guards' clock at which they kill the server, or zero if no deadline is set. */
     Duration deadline() throws IOException {
         String value = Files.readString(lease.resolve("deadline")).strip().split(" ", 2)[1];
         return value.chars().allMatch(Character::isDigit)
@@ -28,7 +28,7 @@ record GuardProcesses(Path lease) {
                 : Duration.ZERO;
     }
 
-    /** Both, unless somebody has done something to them. */
+    /** Returns the PIDs of the guards. There are two unless a test has interfered with them. */
     List<Long> pids() {
         List<Long> all = NodeProcesses.matching(process -> {
             List<String> arguments = List.of(NodeProcesses.commandLine(process).split("\0"));
@@ -38,7 +38,10 @@ record GuardProcesses(Path lease) {
         return all.stream().filter(pid -> !isFork(pid)).toList();
     }
 
-    /** A shell looks for a moment like the one that has forked it; a guard that the other one has started has another number. */
+    /**
+     * Returns true if the process is a subshell, which briefly has the same command line as its parent. A guard started
+     * by the other guard has a different number in its arguments.
+     */
     private static boolean isFork(long pid) {
         String own = NodeProcesses.commandLine(pid);
         return ProcessHandle.of(pid)

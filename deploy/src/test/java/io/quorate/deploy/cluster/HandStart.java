@@ -10,10 +10,10 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 
 /**
- * What somebody does who knows PostgreSQL and nothing of Quorate: {@code pg_ctl} on a data directory, as its user.
+ * Runs {@code pg_ctl} on a data directory as its owner, as an operator would who knows PostgreSQL but not Quorate.
  *
- * @param port on which a server that is started so listens
- * @param folder where that server logs, and has its socket
+ * @param port the port on which a manually started server listens
+ * @param folder the directory for the log and the socket of that server
  */
 record HandStart(Path programs, Path data, int port, Path folder) {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -27,7 +27,7 @@ record HandStart(Path programs, Path data, int port, Path folder) {
                 cluster.node(name).resolve("log"));
     }
 
-    /** Its stderr is what the server logged. */
+    /** Starts the server. The stderr of the result contains the server log. */
     ProgramRun start() throws IOException {
         awaitReaped();
         Path log = folder.resolve("by-hand.log");
@@ -44,14 +44,14 @@ record HandStart(Path programs, Path data, int port, Path folder) {
         return pgCtl("stop", "-m", "fast", "-t", SECONDS);
     }
 
-    /** PostgreSQL takes a dead postmaster for a living one until its parent has noticed the end. */
+    /** Waits until the previous postmaster has been reaped. Until then, PostgreSQL considers it alive. */
     private void awaitReaped() throws IOException {
         Path file = data.resolve("postmaster.pid");
         if (!Files.exists(file)) {
             return;
         }
         String pid = Files.readAllLines(file).get(0).strip();
-        Awaitility.await("the end of process " + pid + " is noticed")
+        Awaitility.await("process " + pid + " has been reaped")
                 .atMost(DEADLINE)
                 .until(() -> !Files.exists(Path.of("/proc", pid)));
     }
@@ -62,7 +62,7 @@ record HandStart(Path programs, Path data, int port, Path folder) {
         return run(Map.of(), "pg_ctl", arguments);
     }
 
-    /** Runs one of PostgreSQL's programs as the servers' user. */
+    /** Runs a PostgreSQL program as the server user. */
     ProgramRun run(Map<String, String> environment, String program, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(programs.resolve(program).toString()));
         command.addAll(arguments);

@@ -16,10 +16,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What people's scripts learn of real nodes: by a hook, and at the port for the role. */
+/** Tests what user scripts learn from real nodes through the role hook and the role port. */
 @Tag("slow")
 class HookIT {
-    /** It hangs when it is told "none", as long as there is a file that says so. */
+    /** The hook hangs when it is called with the role "none" while a marker file exists. */
     private static final String HOOK = """
             #!/bin/sh
             echo "$1 $2 $5" >>"$0.calls"
@@ -76,7 +76,7 @@ class HookIT {
 
     private static void awaitLastCall(LocalCluster cluster, String node, String words) {
         cluster.awaitThat(
-                node + " is told " + words,
+                "the hook of " + node + " is called with " + words,
                 Incident.WRITABLE,
                 () -> lastCall(cluster, node).startsWith(words));
     }

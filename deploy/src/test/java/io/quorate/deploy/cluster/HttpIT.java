@@ -23,15 +23,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The real HAProxy and the real Prometheus, with the files that {@code deploy} has for them, look at real agents.
- */
+/** Tests real agents with the real HAProxy and Prometheus, using the configuration files in {@code deploy}. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
 class HttpIT {
     private static final Path DEPLOY = LocalCluster.SCRIPTS.resolveSibling(".").normalize();
     private static final Duration PATIENCE = Duration.ofSeconds(3);
-    /** A few checks, 1 to 3 s apart, on a busy machine. */
+    /** Allows for a few health checks, 1 to 3 s apart, on a busy machine. */
     private static final Duration KNOWN = Duration.ofSeconds(40);
 
     private static final String SAME_SESSION = "SELECT pg_backend_pid()";
@@ -69,7 +67,10 @@ class HttpIT {
         }
     }
 
-    /** The agent that leaves as well as the one that comes back, and does not know at once what its lease is worth. */
+    /**
+     * This covers both the agent that exits and the one that restarts, which does not know at once whether its lease is
+     * valid.
+     */
     @Test
     void no_session_is_cut_when_the_primarys_agent_restarts(Incident incident) throws IOException, SQLException {
         LocalCluster cluster = incident.cluster();
@@ -97,7 +98,7 @@ class HttpIT {
     }
 
     private static void awaitWord(ForeignProgram haproxy, String word) {
-        Waiting.until("HAProxy says: " + word, KNOWN, () -> haproxy.describe().contains(word), haproxy::describe);
+        Waiting.until("HAProxy logs: " + word, KNOWN, () -> haproxy.describe().contains(word), haproxy::describe);
     }
 
     private static void failOver(Incident incident, int port, String table) throws SQLException {
@@ -121,7 +122,7 @@ class HttpIT {
                 "--web.listen-address=127.0.0.1:" + port);
         try (ForeignProgram prometheus = ForeignProgram.start("prometheus", directory, arguments)) {
             Waiting.until(
-                    "Prometheus has heard of three agents",
+                    "Prometheus has scraped three agents",
                     KNOWN,
                     () -> query(port, "sum(up{job=\"quorate\"})").equals("3"),
                     prometheus::describe);
@@ -135,7 +136,7 @@ class HttpIT {
         }
     }
 
-    /** The file as it is, but for the addresses. */
+    /** Copies the configuration file and changes only the addresses. */
     private Path configure(LocalCluster cluster, String name, String one, int port, String other, int otherPort)
             throws IOException {
         String text = Files.readString(DEPLOY.resolve(name));
@@ -151,7 +152,10 @@ class HttpIT {
         return Files.writeString(directory.resolve(name), text);
     }
 
-    /** HAProxy deals connections out in turns: one after the other finds everybody whom it takes for a fit one. */
+    /**
+     * Waits until the port leads only to servers with the given role. HAProxy uses round robin, so consecutive
+     * connections reach every server that it considers healthy.
+     */
     private static void awaitRole(ForeignProgram haproxy, LocalCluster cluster, int port, String isInRecovery) {
         Waiting.until(
                 "port " + port + " of HAProxy leads only to servers with pg_is_in_recovery() = " + isInRecovery,
@@ -160,7 +164,7 @@ class HttpIT {
                 () -> haproxy.describe() + cluster.describe());
     }
 
-    /** Nothing while nobody is behind the port. */
+    /** Returns the result of pg_is_in_recovery(), or an empty string if no server is behind the port. */
     private static String isInRecovery(LocalCluster cluster, int port) {
         try (ServerProbe probe = new ServerProbe(cluster.jdbcUrlAt(port, PATIENCE))) {
             return String.valueOf(probe.value("SELECT pg_is_in_recovery()"));
@@ -169,7 +173,7 @@ class HttpIT {
         }
     }
 
-    /** The value of the first series; nothing when there is none, or nobody answers. */
+    /** Returns the value of the first series, or an empty string if there is none or Prometheus does not answer. */
     private static String query(int port, String expression) {
         String parameter = URLEncoder.encode(expression, StandardCharsets.UTF_8);
         URI uri = URI.create("http://127.0.0.1:" + port + "/api/v1/query?query=" + parameter);

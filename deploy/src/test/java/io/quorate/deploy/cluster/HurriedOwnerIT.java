@@ -9,7 +9,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whoever releases a cluster by a script goes on at once. */
+/** Tests an operator's script that detaches a cluster and continues immediately. */
 @Tag("slow")
 class HurriedOwnerIT {
     private static final Duration SOON = Duration.ofSeconds(90);
@@ -57,7 +57,7 @@ class HurriedOwnerIT {
 
     private static void awaitAgentsEnd(LocalCluster cluster) {
         cluster.awaitThat(
-                "the agent has ended",
+                "the agent has exited",
                 SOON,
                 () -> !Files.exists(cluster.node("n1").resolve("supervisor.pid")));
     }
@@ -70,7 +70,7 @@ class HurriedOwnerIT {
 
     private static void release(LocalCluster cluster) {
         cluster.awaitThat(
-                "a release is possible",
+                "the cluster can be detached",
                 SOON,
                 () -> cluster.run("clusterctl", "detach", "--dry-run").exitCode() == 0);
         ProgramRun run = cluster.run("clusterctl", "detach", "--yes");

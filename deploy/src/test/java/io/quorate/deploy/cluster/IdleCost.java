@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What an agent and its guards take from their host. */
+/** Measures the resources that an agent and its guards use on their host. */
 record IdleCost(long agent, List<Long> guards) {
     private static final double KIB_PER_MIB = 1024;
 
@@ -17,16 +17,20 @@ record IdleCost(long agent, List<Long> guards) {
         return new IdleCost(agent, cluster.guards(node).pids());
     }
 
-    /** Since they were started. */
+    /** Returns the CPU time that the agent and the guards have used since they started. */
     Duration processorTime() {
         return Stream.concat(Stream.of(agent), guards.stream())
                 .map(pid -> ProcessHandle.of(pid)
                         .flatMap(process -> process.info().totalCpuDuration())
-                        .orElseThrow(() -> new AssertionError("process " + pid + " has ended")))
+                        .orElseThrow(() -> new AssertionError("process " + pid + " has exited")))
                 .reduce(Duration.ZERO, Duration::plus);
     }
 
-    /** @param field of the agent's {@code status} in proc(5) */
+    /**
+     * Returns a memory value of the agent process in MiB.
+     *
+     * @param field the name of a field of the {@code status} file described in proc(5)
+     */
     double mebibytes(String field) throws IOException {
         return Files.readAllLines(Path.of("/proc", Long.toString(agent), "status")).stream()
                 .filter(line -> line.startsWith(field + ":"))

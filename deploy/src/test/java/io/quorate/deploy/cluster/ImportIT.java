@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What {@code quorate-agent import} prints is typed into a shell as it stands there. */
+/** Tests that the commands printed by {@code quorate-agent import} can be run in a shell unchanged. */
 @ExtendWith(SharedCluster.class)
 class ImportIT {
     private static final String PATRONI = """
@@ -53,7 +53,10 @@ class ImportIT {
         cluster.succeed("clusterctl", "settings", "edit", "--file=/dev/null", "--timeout=60");
     }
 
-    /** As the server has read it: it shows no archive_command while it archives nothing. */
+    /**
+     * Returns a parameter as the server read it from its files, because SHOW hides archive_command while archiving is
+     * off.
+     */
     private static String shown(LocalCluster cluster, String node, String name) {
         String question =
                 "SELECT setting FROM pg_file_settings WHERE name = '" + name + "' ORDER BY seqno DESC LIMIT 1";

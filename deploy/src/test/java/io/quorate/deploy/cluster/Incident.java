@@ -12,10 +12,10 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 
 /**
- * Something that happens to a cluster that stands: what was before, and the waits for what has to come after. Their bounds are for busy
- * machines; the figures that count go to a table.
+ * A fault injected into a healthy cluster. Holds the state before the fault and waits for the expected recovery. The
+ * timeouts allow for busy machines, and the actual measurements go to a table.
  *
- * @param primary the primary before
+ * @param primary the primary before the fault
  */
 record Incident(LocalCluster cluster, ClusterStatus before, String primary, FigureTable figures) {
     static final Duration WRITABLE = Duration.ofSeconds(40);
@@ -28,19 +28,19 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
         return new Incident(cluster, before, before.primary().orElseThrow(), figures);
     }
 
-    /** The nodes that were standbys before. */
+    /** Returns the nodes that were standbys before the fault. */
     List<String> standbys() {
         return cluster.dataNamesBut(primary);
     }
 
-    /** An application that inserts into whichever server is writable; the caller closes it. */
+    /** Starts an application that inserts into whichever server is writable. The caller must close it. */
     InsertLoad load() throws SQLException {
         return InsertLoad.start(cluster.jdbcUrl());
     }
 
     /**
-     * Another node holds the next epoch, and rows are acknowledged again. Looks at the servers and asks clusterctl only afterwards, whose
-     * start would take processor time away from what is measured.
+     * Waits until another node holds the next epoch and rows are acknowledged again. Polls the servers first and runs
+     * clusterctl only afterwards, because starting it would take CPU time from the measured failover.
      */
     Succession awaitSuccessor(InsertLoad load) {
         Succession seen = Succession.watch(cluster, primary, WRITABLE);
@@ -54,11 +54,11 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
         return seen;
     }
 
-    /** So that a fault does not always meet the lease at the same moment. */
+    /** Waits for the given time, so that faults occur at different points of the lease. */
     void awaitMoment(Duration later) {
         long start = System.nanoTime();
         cluster.awaitThat(
-                "the moment has come", later.plus(WRITABLE), () -> System.nanoTime() - start >= later.toNanos());
+                "the delay has elapsed", later.plus(WRITABLE), () -> System.nanoTime() - start >= later.toNanos());
     }
 
     void awaitRows(String what, InsertLoad load) {
@@ -66,28 +66,33 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
         cluster.awaitThat(what, WRITABLE, () -> load.count() > count);
     }
 
-    /** Returns how long it takes from its start until it streams. */
+    /** Starts the node and returns the time until it streams. */
     Duration start(String node) {
-        // What it said before it went down counts for two seconds more.
-        cluster.await(node + " is not taken for a standby any more", STREAMS, now -> !now.isStreaming(node));
+        // The last report of the node stays valid for two seconds after it went down.
+        cluster.await(node + " is no longer reported as a standby", STREAMS, now -> !now.isStreaming(node));
         long start = System.nanoTime();
         cluster.start(node);
         return awaitStreaming(node, start);
     }
 
-    /** Returns how long that took from this moment of {@link System#nanoTime} on. */
+    /**
+     * Waits until the node streams, and returns the time elapsed since {@code start}, a {@link System#nanoTime} value.
+     */
     Duration awaitStreaming(String node, long start) {
         cluster.await(node + " streams", STREAMS, now -> now.isStreaming(node));
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Until no process of this node's PostgreSQL is left. */
+    /** Waits until the node has no PostgreSQL process left. */
     void awaitGone(String node) {
         Callable<Boolean> isGone = () -> cluster.processes(node).postgres().isEmpty();
         cluster.awaitThat("PostgreSQL of " + node + " is gone", WRITABLE, isGone);
     }
 
-    /** Applications that know the old primary only, and wait for it longer than it is frozen here; the caller closes them. */
+    /**
+     * Starts applications that connect only to the old primary, with a timeout longer than any freeze in these tests.
+     * The caller must close them.
+     */
     Loads loadsOnPrimary(int count) throws SQLException {
         return Loads.start(cluster.jdbcUrlOf(primary, PATIENCE), count);
     }
@@ -97,8 +102,8 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
     }
 
     /**
-     * Ends the loads, notes the figures once the cluster stands again, and returns them; the gap is that of the first one. Fails if a row
-     * is missing that was acknowledged, or if one was acknowledged in an epoch that was over.
+     * Stops the loads, waits until the cluster is healthy, and records and returns the measurements. The gap is that of
+     * the first load. Fails if an acknowledged row is missing or if a row was acknowledged in a superseded epoch.
      */
     Figure report(String fault, List<InsertLoad> loads, Duration rejoin) throws SQLException {
         Duration gap = loads.get(0).acknowledgements().longestGap();
@@ -118,7 +123,7 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
         figures.add(figure);
         figure.assertNothingMissing();
         assertThat(EpochOrder.begunTooLate(all))
-                .as("acknowledged in an epoch that was over: " + fault)
+                .as("acknowledged in a superseded epoch: " + fault)
                 .isEmpty();
         System.out.printf(
                 "%s: %d answers were overtaken%n",
@@ -131,12 +136,12 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
         return leader.equals(primary) ? leader + ", with the primary" : leader;
     }
 
-    /** So the history tells why the last promotion was. */
+    /** Asserts that the reason of the last promotion in the history contains the text. */
     void assertLastReason(String words) {
         assertThat(lastPromotion().path("reason").asText()).contains(words);
     }
 
-    /** Who became primary first after what was before, whatever has become of it on a busy machine. */
+    /** Returns the first node that was promoted after the fault. On a busy machine it may no longer be the primary. */
     String nextHolder() {
         return promotions().stream()
                 .filter(promotion -> promotion.path("epoch").asLong() > before.epoch())
@@ -150,7 +155,7 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Figu
         return promotions.get(promotions.size() - 1);
     }
 
-    /** The oldest first. */
+    /** Returns the promotions, oldest first. */
     List<JsonNode> promotions() {
         List<JsonNode> promotions = new ArrayList<>();
         cluster.awaitThat("clusterctl history answers", WRITABLE, () -> {

@@ -12,8 +12,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application that inserts one row after the other, each with a number of its own, into whichever server is writable or always into
- * the same one, as its URL says. It notes what was acknowledged, when and in which epoch.
+ * An application that inserts rows with unique IDs, one at a time. Depending on its URL, it writes to whichever server
+ * is writable or always to the same one. It records which rows were acknowledged, when, and in which epoch.
  */
 final class InsertLoad implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(5);
@@ -39,17 +39,25 @@ final class InsertLoad implements AutoCloseable {
         this.table = table;
     }
 
-    /** Makes a table and begins. */
+    /** Creates a table and starts inserting. */
     static InsertLoad start(String url) throws SQLException {
         return start(url, "load_" + TABLES.incrementAndGet());
     }
 
-    /** @param table that no other client uses */
+    /**
+     * Creates the given table and starts inserting.
+     *
+     * @param table a table that no other client uses
+     */
     static InsertLoad start(String url, String table) throws SQLException {
         return start(url, table, ServerProbe.BETWEEN_ATTEMPTS);
     }
 
-    /** @param betweenAttempts to connect */
+    /**
+     * Creates the given table and starts inserting.
+     *
+     * @param betweenAttempts the delay between connection attempts
+     */
     static InsertLoad start(String url, String table, Duration betweenAttempts) throws SQLException {
         InsertLoad load = new InsertLoad(url, table, betweenAttempts);
         try (Connection connection = DriverManager.getConnection(url);
@@ -75,17 +83,17 @@ final class InsertLoad implements AutoCloseable {
         return acknowledgements.count();
     }
 
-    /** How often it has connected. */
+    /** Returns the number of times the load has connected. */
     int sessions() {
         return sessions.get();
     }
 
-    /** For the message of a failed assertion. */
+    /** Returns the last error, for the message of a failed assertion. */
     String lastFailure() {
         return lastFailure;
     }
 
-    /** Ends it. What is under way is still acknowledged or not. */
+    /** Stops the load after the INSERT in progress has succeeded or failed. */
     @Override
     public void close() {
         isClosed = true;
@@ -118,7 +126,7 @@ final class InsertLoad implements AutoCloseable {
         }
     }
 
-    /** A number is used once, also when nobody knows what became of it. */
+    /** Inserts one row. An ID is never reused, even if the outcome of its INSERT is unknown. */
     private void insert() throws SQLException {
         Connection current = connection;
         if (current == null) {
@@ -132,8 +140,8 @@ final class InsertLoad implements AutoCloseable {
         try (PreparedStatement statement = current.prepareStatement("INSERT INTO " + table + " VALUES (?)")) {
             statement.setLong(1, id);
             statement.executeUpdate();
-            // "canceling the wait for synchronous replication" comes as a warning beside a success that promises
-            // nothing.
+            // PostgreSQL reports "canceling the wait for synchronous replication" as a warning on a successful commit
+            // that may not be replicated.
             if (statement.getWarnings() != null) {
                 throw statement.getWarnings();
             }
@@ -141,7 +149,7 @@ final class InsertLoad implements AutoCloseable {
         acknowledgements.add(new Answer(id, epoch, begun, System.nanoTime()));
     }
 
-    /** A session does not outlive its epoch. */
+    /** Returns the epoch of the session. It is read only once, because a session does not outlive its epoch. */
     private static long epochOf(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet answer = statement.executeQuery("SELECT current_setting('quorate.epoch')::bigint")) {
@@ -157,7 +165,7 @@ final class InsertLoad implements AutoCloseable {
         try {
             connection.close();
         } catch (SQLException e) {
-            // Its server is gone; that is why it is closed.
+            // The connection is being closed because its server is gone.
         }
     }
 }

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A cluster on hosts where nothing is configured, by what a person types or pastes there. Needs root, and is skipped where that makes no networks. */
+/**
+ * Tests setting up a cluster on unconfigured hosts with the commands that an operator types or pastes. Needs root, and
+ * is skipped if networks cannot be created.
+ */
 class InvitationIT {
     private static final Duration STANDS = Duration.ofSeconds(90);
 
@@ -36,13 +39,13 @@ class InvitationIT {
             isRefusedOnAnotherMachine(hosts, lines.get(0));
             joins(hosts, "n2", lines.get(0));
             joins(hosts, "n3", lines.get(1));
-            hosts.await("three nodes stand", STANDS, now -> now.isWhole(2));
+            hosts.await("three nodes are healthy", STANDS, now -> now.isWhole(2));
 
             ProgramRun added = hosts.type("n1", "clusterctl member add n4 --host " + hosts.address("n4"));
             assertThat(added.exitCode()).as(added.output()).isZero();
             String line = joining(added).get(0);
             joins(hosts, "n4", line);
-            hosts.await("four nodes stand", STANDS, now -> now.isWhole(3));
+            hosts.await("four nodes are healthy", STANDS, now -> now.isWhole(3));
 
             assertThat(hosts.typed()).hasSize(5);
             System.out.println(
@@ -59,7 +62,7 @@ class InvitationIT {
         }
     }
 
-    /** As deploy/docs/existing-data.md has it done, with data that were repaired in single-user mode. */
+    /** Follows deploy/docs/existing-data.md, with data that was repaired in single-user mode. */
     @Test
     @Tag("slow")
     void a_cluster_is_founded_anew_on_data_that_were_changed_without_it() throws IOException {
@@ -100,7 +103,7 @@ class InvitationIT {
         assertThat(founded.exitCode()).as(founded.output()).isZero();
         hosts.startService("n1");
         joins(hosts, "n2", joining(founded).get(0));
-        hosts.await("two nodes stand", STANDS, now -> now.isWhole(1));
+        hosts.await("two nodes are healthy", STANDS, now -> now.isWhole(1));
     }
 
     private static void succeeds(FreshHosts hosts, String host, String line) {
@@ -108,7 +111,7 @@ class InvitationIT {
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
 
-    /** What is meant for n2 is typed on n4. */
+    /** Runs the join command for n2 on n4 and asserts that it is refused. */
     private static void isRefusedOnAnotherMachine(FreshHosts hosts, String line) {
         ProgramRun misplaced = hosts.tryInVain("n4", line);
         assertThat(misplaced.exitCode()).isEqualTo(4);
@@ -120,10 +123,10 @@ class InvitationIT {
     private static void leaves(FreshHosts hosts, String host) {
         hosts.stop(host);
         hosts.awaitThat(
-                host + " leaves",
+                host + " is removed",
                 STANDS,
                 () -> hosts.tryInVain("n1", "clusterctl member remove " + host).exitCode() == 0);
-        hosts.await("three nodes stand without it", STANDS, now -> now.isWhole(2));
+        hosts.await("the remaining three nodes are healthy", STANDS, now -> now.isWhole(2));
     }
 
     private static void joins(FreshHosts hosts, String host, String line) {

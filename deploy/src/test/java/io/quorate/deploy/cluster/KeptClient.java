@@ -15,7 +15,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Asks the agents of one cluster for its status, by connections that are kept: a handshake for each look would cost more than the look. */
+/**
+ * Requests the status from the agents of one cluster over reused connections, because a handshake would cost more than
+ * the request itself.
+ */
 final class KeptClient implements AutoCloseable {
     private static final Duration ANSWER = Duration.ofSeconds(3);
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -24,9 +27,11 @@ final class KeptClient implements AutoCloseable {
     private String connectedTo = "";
 
     /**
-     * @param endpoints separated by commas
-     * @param access file, or {@code none}
-     * @return as {@code clusterctl -o json status} prints it; nothing without an answer
+     * Requests the cluster status.
+     *
+     * @param endpoints a comma-separated list of endpoints
+     * @param access the client certificate file, or {@code none}
+     * @return the status as {@code clusterctl -o json status} prints it, or a missing node if no agent answers
      */
     synchronized JsonNode status(String endpoints, String access) {
         if (!connectedTo.equals(endpoints + access)) {
@@ -46,7 +51,7 @@ final class KeptClient implements AutoCloseable {
                     ? new ClusterClient(Endpoint.parseList(endpoints))
                     : new ClusterClient(Endpoint.parseList(endpoints), Access.read(Path.of(access)));
         } catch (IOException e) {
-            throw new AssertionError("an agent's file for clusterctl cannot be read", e);
+            throw new AssertionError("could not read the client certificate file of an agent", e);
         }
     }
 

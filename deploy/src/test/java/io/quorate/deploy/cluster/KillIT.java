@@ -9,7 +9,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** The primary's agent, a guard of it, both guards, or an agent with its guards are killed; PostgreSQL itself is not touched. */
+/**
+ * Kills the primary's agent, one guard, both guards, or the agent together with its guards. PostgreSQL itself is not
+ * killed by the test.
+ */
 @Tag("endurance")
 @ExtendWith(SharedCluster.class)
 class KillIT {
@@ -61,7 +64,10 @@ class KillIT {
         }
     }
 
-    /** Who starts the agent again is its supervisor; whether that is in time is this machine's affair, that nobody else writes is ours. */
+    /**
+     * The supervisor restarts the agent. Whether the restart is in time depends on the machine, but in either case
+     * there must never be two writable servers.
+     */
     @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
@@ -76,7 +82,7 @@ class KillIT {
             cluster.crash(incident.primary(), "guard");
             cluster.succeed("crash", incident.primary(), "agent", "--restart");
             incident.awaitMoment(LEASE.plus(LEASE));
-            incident.awaitRows("rows when its lease would be over", load);
+            incident.awaitRows("rows after its lease would have expired", load);
             ClusterStatus after = cluster.awaitWhole(Incident.STREAMS);
             watch.assertOneAfterTheOther();
             String outcome = after.epoch() == incident.before().epoch() ? "kept" : "replaced";

@@ -7,8 +7,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * What is removed when this virtual machine ends, also when somebody ends it: the newest first, so that clusters end before the
- * programs go that they run.
+ * Runs cleanup actions when the JVM exits, including when it is terminated by a signal. The newest action runs first,
+ * so that clusters are stopped before the programs that they run are deleted.
  */
 final class Leftovers {
     private static final Deque<Runnable> ALL = new ArrayDeque<>();
@@ -23,7 +23,7 @@ final class Leftovers {
         ALL.push(removal);
     }
 
-    /** It has been removed in time. */
+    /** Unregisters a cleanup action that is no longer needed. */
     static synchronized void forget(Runnable removal) {
         ALL.remove(removal);
     }
@@ -38,13 +38,13 @@ final class Leftovers {
         });
     }
 
-    /** One that fails is told, and keeps none of the others. */
+    /** Runs all cleanup actions. A failure is logged and does not prevent the remaining actions. */
     private static synchronized void removeAll() {
         while (!ALL.isEmpty()) {
             try {
                 ALL.pop().run();
             } catch (RuntimeException | Error e) {
-                System.err.println("left behind: " + e);
+                System.err.println("cleanup failed: " + e);
             }
         }
     }

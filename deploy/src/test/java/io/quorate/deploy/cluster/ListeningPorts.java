@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** On which ports processes take TCP connections, as the kernel tells it (proc(5)). */
+/** Finds the TCP ports on which processes listen, using proc(5). */
 final class ListeningPorts {
     private static final String LISTENS = "0A";
     private static final int LOCAL_ADDRESS = 1;
@@ -41,7 +41,7 @@ final class ListeningPorts {
             }
             return found;
         } catch (IOException e) {
-            throw new UncheckedIOException("looking for ports", e);
+            throw new UncheckedIOException("could not list the listening ports", e);
         }
     }
 
@@ -55,7 +55,7 @@ final class ListeningPorts {
         }
     }
 
-    /** Sessions of PostgreSQL end at any time, and their processes with them: those have no open files. */
+    /** Returns the open files of a process, or none if it has exited. PostgreSQL backends can exit at any time. */
     private static List<String> openFiles(long pid) throws IOException {
         Path directory = Path.of("/proc/" + pid + "/fd");
         List<String> targets = new ArrayList<>();
@@ -69,7 +69,7 @@ final class ListeningPorts {
         return targets;
     }
 
-    /** Nothing for one that was closed meanwhile. */
+    /** Returns the target of a file descriptor link, or an empty string if the descriptor has been closed. */
     private static String target(Path file) {
         try {
             return Files.readSymbolicLink(file).toString();

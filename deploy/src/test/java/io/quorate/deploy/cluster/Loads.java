@@ -4,9 +4,9 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Several applications, that are ended together. */
+/** A group of client workloads that are stopped together. */
 record Loads(List<InsertLoad> all) implements AutoCloseable {
-    /** All with the same URL. */
+    /** Starts the given number of workloads with the same URL. */
     static Loads start(String url, int count) throws SQLException {
         Loads loads = new Loads(new ArrayList<>());
         for (int i = 0; i < count; i++) {
@@ -15,14 +15,14 @@ record Loads(List<InsertLoad> all) implements AutoCloseable {
         return loads;
     }
 
-    /** The list with this one in front. */
+    /** Returns all workloads, preceded by the given one. */
     List<InsertLoad> with(InsertLoad first) {
         List<InsertLoad> list = new ArrayList<>(List.of(first));
         list.addAll(all);
         return list;
     }
 
-    /** Acknowledged rows that were asked for after this moment of {@link System#nanoTime}. */
+    /** Returns the acknowledged rows that were sent after the given {@link System#nanoTime}. */
     List<Answer> begunAfter(long moment) {
         return all.stream()
                 .flatMap(load -> load.acknowledgements().begunAfter(moment).stream())

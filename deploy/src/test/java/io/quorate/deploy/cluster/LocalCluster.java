@@ -25,8 +25,9 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * A cluster of packaged agents with real PostgreSQL on this machine, driven only by the scripts of {@code deploy/local} and looked at
- * by clusterctl, in a temporary directory and on free ports. Closing it ends every process of it and removes it.
+ * A cluster of packaged agents and real PostgreSQL servers on this machine, in a temporary directory and on free ports.
+ * It is controlled only by the scripts in {@code deploy/local} and observed with clusterctl. Closing it stops all its
+ * processes and deletes its files.
  */
 final class LocalCluster implements AutoCloseable {
     static final Duration STANDS = Duration.ofMinutes(3);
@@ -39,14 +40,19 @@ final class LocalCluster implements AutoCloseable {
     private static final Duration PROBE = Duration.ofSeconds(3);
     private static final String SOCKET_TIMEOUT = "socketTimeout=" + PROBE.toSeconds();
     private static final String ADOPTER = "n1";
-    /** Which version of PostgreSQL the scripts take: see deploy/local/fetch-postgresql. */
+    /**
+     * The environment variable that selects the PostgreSQL version for the scripts. See deploy/local/fetch-postgresql.
+     */
     static final String POSTGRESQL = "QUORATE_LOCAL_POSTGRESQL";
 
-    /** Of the version that this run is to use; none where the newest that is installed will do. */
+    /** The PostgreSQL version requested for this run. An empty value selects the newest installed version. */
     private static final Map<String, String> ASKED_FOR =
             Map.of(POSTGRESQL, System.getenv().getOrDefault(POSTGRESQL, ""));
 
-    /** For classes that try every change on a later version than Debian's, unless this run is about another one, or it cannot be fetched. */
+    /**
+     * The version for test classes that run on every change against a newer PostgreSQL than Debian's. It falls back to
+     * the run's own version if one was requested or if the newer version cannot be fetched.
+     */
     static final String LATER_VERSION = later("18");
 
     private static final String ARCHIVE = "QUORATE_LOCAL_ARCHIVE";
@@ -65,7 +71,7 @@ final class LocalCluster implements AutoCloseable {
     final ClusterShape shape;
     final Path directory;
 
-    /** Starts what is in this place, or founds a cluster there. */
+    /** Starts the cluster at the given location, and creates it first if it does not exist. */
     private LocalCluster(
             Path programs, ClusterShape shape, Optional<Path> adopted, Map<String, String> settings, ClusterPlace place)
             throws IOException {
@@ -87,7 +93,8 @@ final class LocalCluster implements AutoCloseable {
             options.addAll(List.of("--port-base=" + place.portBase(), "--timeout=" + STANDS.toSeconds()));
             adopted.ifPresent(data -> options.add("--adopt=" + data));
             succeed("up", options.toArray(String[]::new));
-            // Short time-outs, and no memory of which server was writable: an application that wants to be quick.
+            // Use short timeouts and do not cache which server was writable, like an application that is tuned for fast
+            // failover.
             this.jdbcUrl = succeed("uri", "--jdbc").stdout().strip() + "&connectTimeout=1&" + SOCKET_TIMEOUT
                     + "&hostRecheckSeconds=0";
         } catch (RuntimeException | Error e) {
@@ -96,15 +103,15 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** A copy of one that was founded before, in this run: see {@link FoundedCluster}. */
+    /** Starts a copy of a cluster that was created earlier in this run. See {@link FoundedCluster}. */
     static LocalCluster up(ClusterShape shape) throws IOException {
         return FoundedCluster.like(shape).copy();
     }
 
     /**
-     * A new one, with settings that no other class asks for.
+     * Creates a new cluster, for settings that no other test class uses.
      *
-     * @param settings of the agents, by the names of their variables
+     * @param settings the agent settings, keyed by environment variable name
      */
     static LocalCluster up(int nodes, Map<String, String> settings) throws IOException {
         return in(ClusterPlace.ofOne(nodes), ClusterShape.ofData(nodes), settings);
@@ -114,12 +121,12 @@ final class LocalCluster implements AutoCloseable {
         return new LocalCluster(UnpackedPrograms.ofThisRun().programs(), shape, Optional.empty(), settings, place);
     }
 
-    /** A new one, for a shape that no other class asks for. */
+    /** Creates a new cluster, for a topology that no other test class uses. */
     static LocalCluster found(ClusterShape shape) throws IOException {
         return in(ClusterPlace.ofOne(shape.nodes()), shape, Map.of());
     }
 
-    /** The first node takes this data directory over; it outlives the cluster. */
+    /** Creates a cluster whose first node adopts the given data directory. The directory outlives the cluster. */
     static LocalCluster adopting(Path data, int nodes) throws IOException {
         return new LocalCluster(
                 UnpackedPrograms.ofThisRun().programs(),
@@ -129,35 +136,37 @@ final class LocalCluster implements AutoCloseable {
                 ClusterPlace.ofOne(nodes));
     }
 
-    /** Founded by agents of another release. */
+    /** Creates a cluster with the agents of another version. */
     static LocalCluster foundWith(Path programs, int nodes) throws IOException {
         return new LocalCluster(
                 programs, ClusterShape.ofData(nodes), Optional.empty(), Map.of(), ClusterPlace.ofOne(nodes));
     }
 
-    /** What starts from now on starts with these programs; what runs goes on with its own. */
+    /**
+     * Installs the given programs for processes that start from now on. Running processes keep their current programs.
+     */
     void install(Path programs) {
         environment.put(ARCHIVE, programs.toString());
         succeed("up");
     }
 
-    /** The same with programs of a release whose clusterctl is not let in any more. */
+    /** Installs the programs of a version whose clusterctl the running agents no longer accept. */
     void installUnasked(Path programs) {
         environment.put(ARCHIVE, programs.toString());
         assertThat(run("up", "--timeout=1").output()).contains("takes calls by TLS only");
     }
 
-    /** Closed by whoever used it, or because another copy was to start in its place. */
+    /** Returns true if the cluster was closed, either by its user or to free its location for another copy. */
     boolean hasEnded() {
         return hasEnded;
     }
 
-    /** The archive that {@code mvn package} has left. */
+    /** Returns the archive that {@code mvn package} built. */
     static Path archive() {
         return MODULE.resolve("target").resolve("quorate-" + System.getProperty("quorate.version") + ".tar.gz");
     }
 
-    /** Where the scripts find PostgreSQL's programs. */
+    /** Returns the directory in which the scripts find the PostgreSQL binaries. */
     static Path postgresPrograms() {
         ProgramRun run = ProgramRun.of(
                 ASKED_FOR, SCRIPT, List.of("bash", "-c", ". " + SCRIPTS.resolve("lib.sh") + " && choose_postgresql"));
@@ -176,7 +185,9 @@ final class LocalCluster implements AutoCloseable {
                 : version;
     }
 
-    /** Asks the agent of this node to end; its supervisor starts it again, with the programs that are installed by then. */
+    /**
+     * Sends SIGTERM to the node's agent. Its supervisor restarts it with the programs that are installed at that time.
+     */
     void restartAgent(String node) throws IOException {
         long agent =
                 Long.parseLong(Files.readString(node(node).resolve("agent.pid")).strip());
@@ -187,7 +198,7 @@ final class LocalCluster implements AutoCloseable {
         return shape.names();
     }
 
-    /** The other ones that have a PostgreSQL. */
+    /** Returns the names of all data nodes except the given one. */
     List<String> dataNamesBut(String name) {
         return shape.dataNames().stream().filter(each -> !each.equals(name)).toList();
     }
@@ -196,7 +207,6 @@ final class LocalCluster implements AutoCloseable {
         return directory.resolve(name);
     }
 
-    /** The data directory of this node. */
     Path data(String name) {
         return adopted.filter(data -> name.equals(ADOPTER))
                 .orElseGet(() -> node(name).resolve("data"));
@@ -214,54 +224,54 @@ final class LocalCluster implements AutoCloseable {
         return place.portBase() + Integer.parseInt(name.substring(1));
     }
 
-    /** Where clusterctl asks the node's agent. */
+    /** Returns the port on which the node's agent serves clusterctl. */
     int apiPort(String name) {
         return postgresPort(name) + 100;
     }
 
-    /** Where the agents keep their log together. */
+    /** Returns the Raft port of the node's agent. */
     int raftPort(String name) {
         return postgresPort(name) + 200;
     }
 
-    /** Where the node's agent answers HTTP. */
+    /** Returns the HTTP port of the node's agent. */
     int httpPort(String name) {
         return postgresPort(name) + 300;
     }
 
-    /** To whichever server is writable. */
+    /** Returns a JDBC URL that connects to the writable server. */
     String jdbcUrl() {
         return jdbcUrl;
     }
 
-    /** To the server of this node, whatever its role, for a client that waits so long for an answer. */
+    /** Returns a JDBC URL for the node's server, regardless of its role, with the given socket timeout. */
     String jdbcUrlOf(String name, Duration patience) {
         return jdbcUrlAt(postgresPort(name), patience);
     }
 
-    /** To whatever is behind this port. */
+    /** Returns a JDBC URL for the given local port, with the given socket timeout. */
     String jdbcUrlAt(int port, Duration patience) {
         return jdbcUrl.replaceFirst("//[^/]*/", "//127.0.0.1:" + port + "/")
                 .replace("targetServerType=primary", "targetServerType=any")
                 .replace(SOCKET_TIMEOUT, "socketTimeout=" + patience.toSeconds());
     }
 
-    /** The server of this node, whatever its role; the caller closes it. */
+    /** Returns a probe for the node's server, regardless of its role. The caller must close it. */
     ServerProbe probe(String name) {
         return new ServerProbe(jdbcUrlOf(name, PROBE));
     }
 
-    /** With the programs of the distribution, as whoever owns the adopted directory would do it after {@code down}. */
+    /** Detaches the adopted data directory with the packaged agent, as its owner would after {@code down}. */
     ProgramRun releaseData() {
         return runAgent(ServerAccount.command(agentCommand(ADOPTER, "detach-data")));
     }
 
-    /** Stops the whole node by the command of its agent, as the user that runs the tests: root, where that is root. */
+    /** Stops the whole node with {@code quorate-agent stop}, as the user that runs the tests, even if that is root. */
     ProgramRun stop(String name) {
         return runAgent(agentCommand(name, "stop"));
     }
 
-    /** {@code quorate-agent restore} with the file of a node that is down. */
+    /** Runs {@code quorate-agent restore} with the configuration file of a stopped node. */
     ProgramRun restoreData(String name, String... options) {
         return runAgent(Stream.concat(agentCommand(name, "restore").stream(), Stream.of(options))
                 .toList());
@@ -277,7 +287,7 @@ final class LocalCluster implements AutoCloseable {
         return ProgramRun.of(Map.of("JAVA_HOME", requireNonNull(environment.get("JAVA_HOME"))), SCRIPT, command);
     }
 
-    /** Runs a script of the folder as it is. */
+    /** Runs a script from {@code deploy/local} without checking its exit code. */
     ProgramRun run(String script, String... arguments) {
         List<String> command = new ArrayList<>(List.of(SCRIPTS.resolve(script).toString()));
         command.addAll(List.of(arguments));
@@ -296,7 +306,7 @@ final class LocalCluster implements AutoCloseable {
         succeed("crash", name, part);
     }
 
-    /** That process alone, as the kernel does it when memory runs out. */
+    /** Kills only the postmaster, as the OOM killer would. */
     void killPostmaster(String name) {
         try {
             String pid =
@@ -308,7 +318,7 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** SIGKILL to everything of these nodes, at about the same time. */
+    /** Sends SIGKILL to all processes of the given nodes at about the same time. */
     void crashHosts(List<String> names) {
         names.parallelStream().forEach(name -> crash(name, "host"));
     }
@@ -321,25 +331,28 @@ final class LocalCluster implements AutoCloseable {
         return new ClusterStatus(client.status(endpoints(), Question.access(directory)));
     }
 
-    /** What the agent of this node says, whoever leads the others. */
+    /** Returns the status that the given node's agent reports, regardless of which node is the leader. */
     ClusterStatus statusSeenFrom(String name) {
         return new ClusterStatus(Question.ask(directory, "127.0.0.1:" + apiPort(name), "-o", "json", "status")
                 .json());
     }
 
-    /** One entry for each promotion. */
+    /** Returns the history, which has one entry for each promotion. */
     JsonNode history() {
         return json("history");
     }
 
-    /** Also those that have joined. */
+    /** Returns the names of all nodes, including those that joined later. */
     private Stream<String> present() {
         return IntStream.rangeClosed(1, MOST_NODES)
                 .mapToObj(number -> "n" + number)
                 .filter(name -> Files.isDirectory(node(name)));
     }
 
-    /** What clusterctl answered, also when it has to say that something is wrong; nothing without an answer. */
+    /**
+     * Returns the JSON output of a clusterctl command, even if it reports a problem. The result is empty if there was
+     * no response.
+     */
     private JsonNode json(String command) {
         return Question.ask(directory, endpoints(), "-o", "json", command).json();
     }
@@ -348,7 +361,7 @@ final class LocalCluster implements AutoCloseable {
         return present().map(name -> "127.0.0.1:" + apiPort(name)).collect(Collectors.joining(","));
     }
 
-    /** Waits until the status is as described, and returns it. */
+    /** Waits until the status satisfies the condition, and returns that status. */
     ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
         List<ClusterStatus> last = new ArrayList<>(List.of(ClusterStatus.NONE));
         awaitThat(what, deadline, () -> {
@@ -358,7 +371,7 @@ final class LocalCluster implements AutoCloseable {
         return last.get(0);
     }
 
-    /** Does the status become as described in this time? Both answers are good ones. */
+    /** Returns true if the status satisfies the condition within the given time. A timeout is not a failure. */
     boolean isWithin(Duration time, Predicate<ClusterStatus> condition) {
         try {
             Awaitility.await().atMost(time).pollInterval(Waiting.POLL).until(() -> condition.test(status()));
@@ -368,7 +381,7 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until this holds, and shows the cluster if it does not. */
+    /** Waits until the condition holds. On timeout, the failure message describes the cluster. */
     void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
         Waiting.until(what, deadline, condition, this::describe);
     }
@@ -378,7 +391,7 @@ final class LocalCluster implements AutoCloseable {
         return await("one primary and " + standbys + " streaming standbys", deadline, now -> now.isWhole(standbys));
     }
 
-    /** Ends what a test has left behind of its disorder: what is frozen goes on, what is down is started. */
+    /** Repairs the faults that a test left behind by resuming frozen processes and starting stopped nodes. */
     void mend() {
         for (String name : names()) {
             run("thaw", name);
@@ -386,7 +399,7 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** The status and the end of every log, for the message of a failure. */
+    /** Returns the status and the last lines of every log, for use in a failure message. */
     String describe() {
         StringBuilder text = new StringBuilder(run("clusterctl", "status").output());
         for (String name : names()) {
@@ -396,7 +409,7 @@ final class LocalCluster implements AutoCloseable {
         return text.toString();
     }
 
-    /** The last lines of this log, under a title. */
+    /** Returns the last lines of a log file, preceded by a title. */
     static String end(Path log) {
         String title = "== end of " + log + "\n";
         try {
@@ -414,7 +427,7 @@ final class LocalCluster implements AutoCloseable {
         }
         client.close();
         if (adopted.filter(data -> Files.exists(data.resolve("standby.signal"))).isPresent()) {
-            // A test that failed half-way: --purge refuses as long as the fence stands.
+            // The test failed midway. --purge is refused while the adopted directory is still fenced.
             System.out.println(run("down").output() + releaseData().output());
         }
         if (Files.exists(directory)) {
@@ -436,7 +449,7 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** With everything in it; what is not there is removed. */
+    /** Deletes a path recursively. Does nothing if the path does not exist. */
     static void remove(Path path) throws IOException {
         if (!Files.exists(path)) {
             return;

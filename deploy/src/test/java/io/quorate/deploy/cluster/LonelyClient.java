@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An application that lives on a node's host and knows only the server there: whatever cuts that host off cuts the two off together. A
- * program of its own, because a virtual machine is in one network only; its clock is that of this one, as on Linux
- * {@link System#nanoTime} counts from the start of the machine.
+ * An application that runs on a node's host and connects only to the local server, so that a network partition isolates
+ * the two together. It is a separate process because a JVM can be in only one network namespace. Its clock is
+ * comparable with this JVM's, because on Linux {@link System#nanoTime} counts from system boot.
  */
 final class LonelyClient implements AutoCloseable {
     static final String ROW = "row";
@@ -42,7 +42,7 @@ final class LonelyClient implements AutoCloseable {
                 .start();
     }
 
-    /** The caller waits for its first rows. */
+    /** Starts the client. The caller must wait for its first rows. */
     static LonelyClient start(NetworkedCluster cluster, String node) throws IOException {
         return new LonelyClient(cluster, node);
     }
@@ -51,22 +51,22 @@ final class LonelyClient implements AutoCloseable {
         return TABLE;
     }
 
-    /** What was acknowledged, and told so far. */
+    /** Returns the acknowledged rows that the client has reported so far. */
     List<Answer> rows() {
         return told(ROW);
     }
 
-    /** When the server answered that it is writable. */
+    /** Returns the responses in which the server reported that it was writable. */
     List<Answer> writable() {
         return told(WRITABLE);
     }
 
-    /** Ends it: everything is told then. */
+    /** Stops the client. Afterwards its output is complete. */
     void end() throws IOException {
         process.getOutputStream().close();
         try {
             if (!process.waitFor(END.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
-                throw new AssertionError("the client did not end in order: " + process);
+                throw new AssertionError("the client did not exit cleanly: " + process);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -74,7 +74,7 @@ final class LonelyClient implements AutoCloseable {
         }
     }
 
-    /** The last line may be half written. */
+    /** Parses the client's output. The last line is ignored if it is incomplete. */
     private List<Answer> told(String kind) {
         try {
             String text = Files.readString(output);
@@ -85,7 +85,7 @@ final class LonelyClient implements AutoCloseable {
                     .map(words -> new Answer(number(words, 1), number(words, 2), number(words, 3), number(words, 4)))
                     .toList();
         } catch (IOException e) {
-            throw new AssertionError("what the client told cannot be read", e);
+            throw new AssertionError("could not read the client's output", e);
         }
     }
 

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The program of a {@link LonelyClient}: inserts into the table that is its argument, and asks the same server all the time whether it is
- * writable. Prints every yes at once, and ends in order when its input does, also by the end of who has started it.
+ * The main class of a {@link LonelyClient}. It inserts into the table named by its argument, and continuously asks the
+ * same server whether it is writable. It prints every positive response immediately, and exits cleanly when its
+ * standard input is closed, which also happens if its parent exits.
  */
 final class LonelyClientMain {
     static final String URL = "CLIENT_URL";
@@ -55,7 +56,7 @@ final class LonelyClientMain {
         try {
             System.in.transferTo(PrintStream.nullOutputStream());
         } catch (IOException e) {
-            // As good an end as any other.
+            // Treat a read error like the end of the input.
         }
     }
 

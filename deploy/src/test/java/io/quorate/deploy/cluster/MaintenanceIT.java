@@ -9,11 +9,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** An operator takes the PostgreSQL of one node into his own hands, while an application writes. */
+/** Tests maintenance mode, in which an operator manages one node's PostgreSQL manually, while an application writes. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
 class MaintenanceIT {
-    /** Far longer than an agent needs to start a server that is down. */
+    /** Much longer than an agent needs to start a stopped server. */
     private static final Duration A_WHILE = Duration.ofSeconds(5);
 
     @Test
@@ -32,7 +32,7 @@ class MaintenanceIT {
             assertThat(HandStart.on(cluster, node).start().exitCode()).isZero();
             try (ServerProbe probe = cluster.probe(node)) {
                 assertThat(probe.value("SELECT pg_is_in_recovery()"))
-                        .as("behind the fence")
+                        .as("fenced as a standby")
                         .isEqualTo("t");
             }
             cluster.crash(incident.primary(), "host");

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes join, take a dead one's place and leave, while an application writes. */
+/** Adds, replaces and removes nodes while an application writes. */
 @Tag("slow")
 class MembershipIT {
     private static final int MOST_NODES = 6;
@@ -34,7 +34,7 @@ class MembershipIT {
                 leave(cluster, incident.standbys().get(1));
                 leave(cluster, "n4");
                 awaitWhole(cluster, 3);
-                incident.awaitRows("rows of three", load);
+                incident.awaitRows("rows with three nodes", load);
                 System.out.printf(
                         "members changed six times: %d rows, longest gap %s ms, %d sessions%n",
                         load.count(), load.acknowledgements().longestGap().toMillis(), load.sessions());
@@ -48,7 +48,7 @@ class MembershipIT {
         }
     }
 
-    /** The three that are left elect without any of those that have gone, and have every row. */
+    /** Verifies that the three remaining nodes elect a primary without the removed nodes, and that it has every row. */
     private static void elect(Incident incident, InsertLoad load) throws SQLException {
         LocalCluster cluster = incident.cluster();
         cluster.crash(incident.primary(), "host");
@@ -64,7 +64,10 @@ class MembershipIT {
         }
     }
 
-    /** Returns the new node's name. As often as it takes: a lost node is waited for until the primary has noticed. */
+    /**
+     * Adds a node and returns its name. The join is retried, because a failed node is waited for until the primary has
+     * noticed the failure.
+     */
     private static String join(LocalCluster cluster, String... options) {
         StringBuilder name = new StringBuilder();
         cluster.awaitThat("a node joins " + List.of(options), JOINED, () -> {
@@ -75,7 +78,10 @@ class MembershipIT {
         return name.toString();
     }
 
-    /** Who has left votes until the others have let it go: before that, the loss of one more could be that of the majority. */
+    /**
+     * Removes a node and waits until it is no longer a Raft voter. Until then, the failure of one more node could cost
+     * the majority.
+     */
     static void leave(LocalCluster cluster, String node) {
         List<AgentLog> logs = IntStream.rangeClosed(1, MOST_NODES)
                 .mapToObj(number -> AgentLog.of(cluster.node("n" + number)))
@@ -86,7 +92,7 @@ class MembershipIT {
                 JOINED,
                 () -> cluster.run("clusterctl", "member", "remove", node).exitCode() == 0);
         cluster.awaitThat(
-                node + " votes no more",
+                node + " is no longer a voter",
                 JOINED,
                 () -> logs.stream()
                         .flatMap(log -> log.since().stream())
@@ -95,6 +101,6 @@ class MembershipIT {
     }
 
     private static void awaitWhole(LocalCluster cluster, int nodes) {
-        cluster.await(nodes + " nodes stand", JOINED, now -> now.isWhole(nodes - 1));
+        cluster.await(nodes + " nodes are healthy", JOINED, now -> now.isWhole(nodes - 1));
     }
 }

@@ -10,7 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Runs one of our programs. When that ends, a name is looked up in its process before and after it is written into the process's file of hosts. */
+/**
+ * Runs one of the Quorate programs. When the program exits, its JVM resolves a host name before and after the name is
+ * added to the JVM's hosts file.
+ */
 final class NameLookupMain {
     static final String HOSTS = "jdk.net.hosts.file";
 
@@ -19,7 +22,11 @@ final class NameLookupMain {
 
     private NameLookupMain() {}
 
-    /** @param arguments the program's main class */
+    /**
+     * Runs the program with {@code --version}.
+     *
+     * @param arguments the main class of the program
+     */
     public static void main(String[] arguments) throws ReflectiveOperationException {
         Runtime.getRuntime().addShutdownHook(new Thread(NameLookupMain::lookUpTwice));
         Class.forName(arguments[0]).getMethod("main", String[].class).invoke(null, (Object) new String[] {"--version"});

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A new leader of the log connects to each voter anew. If it cannot for as long as a lease lasts, a healthy primary is ended. */
+/**
+ * Verifies that failed name lookups are not cached for long. A new Raft leader reconnects to every voter, and if it
+ * cannot do so within the lease duration, a healthy primary is fenced.
+ */
 class NameLookupTest {
     @ParameterizedTest
     @ValueSource(classes = {AgentMain.class, ClusterctlMain.class})

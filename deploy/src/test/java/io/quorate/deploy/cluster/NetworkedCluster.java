@@ -18,11 +18,12 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * Three packaged agents with real PostgreSQL, each on a host of its own as far as the network goes: see {@link NodeNetwork}. Their
- * directories are laid out as by {@code deploy/local/up}, whose supervisor runs them. Closing it ends every process of it and removes it.
+ * A cluster of three packaged agents and real PostgreSQL servers, each node in its own network namespace (see
+ * {@link NodeNetwork}). The directories have the layout of {@code deploy/local/up}, whose supervisor runs the agents.
+ * Closing the cluster stops all its processes and deletes its files.
  */
 final class NetworkedCluster implements AutoCloseable {
-    /** For whoever is on a node's host. */
+    /** The URL of the status page, as seen from a node's host. */
     static final String PAGE = "http://127.0.0.1:8008/ui";
 
     private static final List<String> NAMES = ClusterShape.ofData(3).names();
@@ -58,7 +59,11 @@ final class NetworkedCluster implements AutoCloseable {
         return up(false);
     }
 
-    /** @param isEager it is founded with eager failover */
+    /**
+     * Creates and starts a cluster.
+     *
+     * @param isEager true to create the cluster with eager failover
+     */
     static NetworkedCluster up(boolean isEager) throws IOException {
         UnpackedPrograms programs = UnpackedPrograms.ofThisRun();
         NodeNetwork network = NodeNetwork.of(NAMES);
@@ -72,17 +77,17 @@ final class NetworkedCluster implements AutoCloseable {
         }
     }
 
-    /** To whichever server is writable, for clients on this machine. */
+    /** Returns a JDBC URL that connects clients on this machine to the writable server. */
     String jdbcUrl() {
         return url(NAMES) + "&targetServerType=primary&socketTimeout=3";
     }
 
-    /** To the server of this node, whatever its role, for a client that waits so long for an answer. */
+    /** Returns a JDBC URL for the node's server, regardless of its role, with the given socket timeout. */
     String jdbcUrlOf(String name, Duration patience) {
         return url(List.of(name)) + "&socketTimeout=" + patience.toSeconds();
     }
 
-    /** The server of this node, whatever its role; the caller closes it. */
+    /** Returns a probe for the node's server, regardless of its role. The caller must close it. */
     ServerProbe probe(String name) {
         return new ServerProbe(jdbcUrlOf(name, PROBE));
     }
@@ -99,7 +104,7 @@ final class NetworkedCluster implements AutoCloseable {
         return await("one primary and two streaming standbys", LocalCluster.STANDS, now -> now.isWhole(STANDBYS));
     }
 
-    /** Waits until the status is as described, and returns it. */
+    /** Waits until the status satisfies the condition, and returns that status. */
     ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
         List<ClusterStatus> last = new ArrayList<>();
         awaitThat(what, deadline, () -> {
@@ -109,12 +114,12 @@ final class NetworkedCluster implements AutoCloseable {
         return last.get(0);
     }
 
-    /** Waits until this holds, and shows the cluster if it does not. */
+    /** Waits until the condition holds. On timeout, the failure message describes the cluster. */
     void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
         Waiting.until(what, deadline, condition, this::describe);
     }
 
-    /** The status and the end of every log, for the message of a failure. */
+    /** Returns the status and the last lines of every log, for use in a failure message. */
     String describe() {
         StringBuilder text = new StringBuilder(clusterctl("status").output());
         for (String name : NAMES) {
@@ -153,7 +158,10 @@ final class NetworkedCluster implements AutoCloseable {
         return text + "listen:\n  http: 127.0.0.1:8008\npostgres:\n  data: " + data(name) + "\n";
     }
 
-    /** In a session of its own: what ends this virtual machine does not end it before its time. */
+    /**
+     * Starts the node's supervisor in its own session, so that a signal that terminates this JVM does not stop it
+     * prematurely.
+     */
     private void start(String name) {
         List<String> supervisor = ServerAccount.command(List.of(
                 home.directory().resolve("supervise").toString(), node(name).toString()));
@@ -217,7 +225,7 @@ final class NetworkedCluster implements AutoCloseable {
         LocalCluster.remove(home.directory());
     }
 
-    /** Its server is asked to end, and given some time: one that is killed leaves shared memory behind. */
+    /** Stops the node. Its server gets time to shut down, because a killed server leaks shared memory. */
     private void stop(String name) {
         NodeProcesses processes = new NodeProcesses(data(name));
         List<Long> servers = processes.postgres();
@@ -227,12 +235,12 @@ final class NetworkedCluster implements AutoCloseable {
         if (servers.isEmpty()) {
             return;
         }
-        // To all of them: the postmaster may be on its way already, without its file.
+        // Signal every server process, because the postmaster may already be exiting and have removed its PID file.
         servers.forEach(pid -> NodeProcesses.signal("QUIT", pid));
         try {
             Awaitility.await().atMost(STOP).until(() -> processes.postgres().isEmpty());
         } catch (ConditionTimeoutException e) {
-            System.out.println("PostgreSQL of " + name + " does not end, and is killed");
+            System.out.println("PostgreSQL on " + name + " did not shut down and will be killed");
         }
     }
 }

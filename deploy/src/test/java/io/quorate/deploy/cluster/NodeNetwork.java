@@ -11,13 +11,14 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
 /**
- * A network of its own for each node, on this machine: a namespace (ip-netns(8)) for each, one for the switch between them, and a cable
- * from the switch to this machine, for clients. Cables can be cut: packets vanish, nobody is told, and no connection is reset. All names
- * are new ones, so that nothing that a killed run has left is in the way. For root.
+ * Gives each node its own network on this machine. There is one namespace (ip-netns(8)) for each node, one for the
+ * switch between them, and a link from the switch to this machine for clients. Links can be disconnected, in which case
+ * packets are dropped silently and no connection is reset. All names are unique, so leftovers of a killed run do not
+ * interfere. Requires root.
  */
 final class NodeNetwork implements AutoCloseable {
     private static final Duration COMMAND = Duration.ofSeconds(20);
-    /** For measurements of networks (RFC 2544): nobody's addresses. */
+    /** This range is reserved for network benchmarks (RFC 2544), so it does not conflict with real addresses. */
     private static final String RANGE = "198.19.";
 
     private static final int SUBNETS = 256;
@@ -41,17 +42,17 @@ final class NodeNetwork implements AutoCloseable {
         this.subnet = unusedSubnet();
     }
 
-    /** Why there can be none here; nothing if there can. */
+    /** Returns the reason why network namespaces cannot be used here, or empty if they can. */
     static Optional<String> obstacle() {
         if (!ServerAccount.isRoot()) {
-            return Optional.of("only root makes networks");
+            return Optional.of("creating network namespaces requires root");
         }
         String name = newId();
         ProgramRun trial = run(List.of(
                 "sh", "-c", "ip netns add " + name + " && ip netns exec " + name + " true; ip netns del " + name));
         return trial.exitCode() == 0
                 ? Optional.empty()
-                : Optional.of("this machine makes no networks: " + trial.output());
+                : Optional.of("could not create a network namespace: " + trial.output());
     }
 
     static NodeNetwork of(List<String> nodes) {
@@ -69,25 +70,25 @@ final class NodeNetwork implements AutoCloseable {
         return subnet + (nodes.indexOf(node) + 1);
     }
 
-    /** The command, run as a client or a server on this node's host, by root. */
+    /** Wraps a command so that it runs as root on the given node's host. */
     List<String> on(String node, List<String> command) {
         List<String> whole = new ArrayList<>(List.of("ip", "netns", "exec", namespace(node)));
         whole.addAll(command);
         return whole;
     }
 
-    /** From everybody. Processes of the node still reach each other. */
+    /** Partitions a node from all other hosts. The node's own processes can still reach each other. */
     void cut(String node) {
         ip("-n", namespace(SWITCH), "link", "set", node, DETACHED);
     }
 
-    /** From each other; everybody else reaches both. */
+    /** Partitions two nodes from each other. All other hosts can still reach both. */
     void cutBetween(String one, String other) {
         isolate(one, "on");
         isolate(other, "on");
     }
 
-    /** Ends every cut, also where there is none. */
+    /** Heals all partitions. It is safe to call this method if there are none. */
     void heal() {
         for (String node : nodes) {
             ip("-n", namespace(SWITCH), "link", "set", node, ATTACHED_TO, BRIDGE);
@@ -95,13 +96,13 @@ final class NodeNetwork implements AutoCloseable {
         }
     }
 
-    /** Isolated ports of a bridge reach only those that are not (ip-link(8)). */
+    /** Sets the isolation of a bridge port. Isolated ports can reach only ports that are not isolated (ip-link(8)). */
     private void isolate(String node, String isIsolated) {
         ip("-n", namespace(SWITCH), "link", "set", node, "type", "bridge_slave", "isolated", isIsolated);
     }
 
     private void make() {
-        // The switch has a namespace of its own, because this machine's packet filter may concern its bridges too.
+        // The switch has its own namespace, because this machine's packet filter may also apply to its bridges.
         ip("netns", "add", namespace(SWITCH));
         ip("-n", namespace(SWITCH), "link", "add", BRIDGE, "type", "bridge");
         ip("-n", namespace(SWITCH), "link", "set", BRIDGE, "up");
@@ -122,7 +123,7 @@ final class NodeNetwork implements AutoCloseable {
         ip("-n", own, "link", "set", "eth0", "up");
     }
 
-    /** Ends every process in it, and removes it. */
+    /** Kills all processes in the network and removes it. */
     @Override
     public void close() {
         for (String node : nodes) {
@@ -138,11 +139,11 @@ final class NodeNetwork implements AutoCloseable {
         String left =
                 tryIp("netns", "list").stdout() + tryIp("-o", "link", "show").stdout();
         if (left.contains(id)) {
-            throw new AssertionError("not everything of network " + id + " is removed: " + left);
+            throw new AssertionError("could not remove all parts of network " + id + ": " + left);
         }
     }
 
-    /** Of every process on this node's host; none also when there is no such host. */
+    /** Returns the PIDs of all processes on the node's host, or an empty list if the host does not exist. */
     List<Long> pids(String node) {
         return tryIp("netns", "pids", namespace(node))
                 .stdout()

@@ -13,19 +13,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** The processes of one node's PostgreSQL, read from proc(5) without asking anybody. */
+/** Finds the PostgreSQL processes of one node by reading proc(5), without connecting to the server or the agent. */
 record NodeProcesses(Path data) {
-    /** Every process of PostgreSQL in the data directory, sessions too. */
+    /** Returns all PostgreSQL processes that run in the data directory, including backends. */
     List<Long> postgres() {
         return matching(this::isPostgres);
     }
 
-    /** The process that receives WAL; nothing if the node does not stream. */
+    /** Returns the WAL receiver, or empty if the node is not streaming. */
     Optional<Long> walReceiver() {
         return titled("walreceiver");
     }
 
-    /** Without it neither a checkpoint nor an orderly stop ends. */
+    /** Returns the checkpointer, without which neither a checkpoint nor a clean shutdown can complete. */
     long checkpointer() {
         return titled("checkpointer").orElseThrow();
     }
@@ -35,7 +35,7 @@ record NodeProcesses(Path data) {
                 .findFirst();
     }
 
-    /** By its name without SIG; false when there is no such process. */
+    /** Sends a signal, named without the SIG prefix. Returns false if the process does not exist. */
     static boolean signal(String signal, long pid) {
         List<String> command = List.of("sh", "-c", "kill -s " + signal + " " + pid);
         return ProgramRun.of(Map.of(), Duration.ofSeconds(30), command).exitCode() == 0;
@@ -50,12 +50,12 @@ record NodeProcesses(Path data) {
                 }
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("looking for processes", e);
+            throw new UncheckedIOException("could not list processes", e);
         }
         return pids;
     }
 
-    /** The first line of postmaster.pid. */
+    /** Returns the PID from the first line of postmaster.pid. */
     long postmaster() {
         try {
             return Long.parseLong(
@@ -65,7 +65,10 @@ record NodeProcesses(Path data) {
         }
     }
 
-    /** A process that ended while we looked, or that has ended and was not waited for yet, has no directory. */
+    /**
+     * Returns true for a PostgreSQL process of this node. A process that has just exited, or is a zombie, has no
+     * working directory.
+     */
     private boolean isPostgres(Path process) {
         try {
             return Files.readSymbolicLink(process.resolve("cwd")).equals(data)

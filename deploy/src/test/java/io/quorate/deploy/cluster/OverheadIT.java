@@ -14,8 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What the agents take from their servers when all of them, and the load, share this machine: measured with and without them in turns.
- * Only in the profile {@code endurance}: it says something on a machine that does nothing else.
+ * Measures the overhead of the agents when they, the servers and the load share this machine, by alternating runs with
+ * and without agents. This test runs only in the {@code endurance} profile, because the result is meaningful only on an
+ * otherwise idle machine.
  */
 @Tag("endurance")
 @EnabledIfSystemProperty(named = "endurance.record", matches = ".+")
@@ -27,7 +28,7 @@ class OverheadIT {
     private static final Duration RUN = seconds("overhead.seconds", 20);
     private static final Duration SETTLE = seconds("overhead.settle", 5);
 
-    /** Under load, once: a young JVM compiles what it runs. */
+    /** The duration of a single warm-up under load, which lets the agents' JVMs finish JIT compilation. */
     private static final Duration WARM_UP = seconds("overhead.warmup", 90);
 
     @ParameterizedTest

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the page costs the primary's agent, and whoever loads it. Prints its figures. */
+/** Measures and prints the cost of the status page, both for the primary's agent and for the browser. */
 @Tag("slow")
 class PageCostIT {
     private static final int PAGES = 10;
@@ -53,13 +53,14 @@ class PageCostIT {
 
             assertThat(bytes).isLessThan(100_000);
             assertThat(Pairs.median(millis)).as("ms to load").isLessThan(300);
-            assertThat(Pairs.median(more)).as("more percent of a processor").isLessThan(1);
+            assertThat(Pairs.median(more)).as("additional CPU percentage").isLessThan(1);
         }
     }
 
     /**
-     * With and without take turns, and so does which of them comes first: a young agent needs less from minute to minute. Without, the pages are
-     * those of another node, because a browser that shares the processors makes the same work of every program take longer.
+     * Measures the agent's additional CPU usage with open pages. Measurements with and without pages alternate, as does
+     * their order, because a recently started agent needs less CPU each minute. In the baseline, the browser shows
+     * another node's page, because a browser that shares the CPUs slows down every program.
      */
     private static List<Double> costOfPages(Browser browser, String page, String otherPage, ProcessHandle agent) {
         for (int window = 1; window < PAGES; window++) {
@@ -84,7 +85,7 @@ class PageCostIT {
         double percent = percent(agent, time);
         assertThat(browser.inEachWindow(QUESTIONS))
                 .hasSize(PAGES)
-                .allMatch(questions -> questions.asInt() > time.toSeconds() * 0.4, "has gone on asking");
+                .allMatch(questions -> questions.asInt() > time.toSeconds() * 0.4, "has kept polling");
         return percent;
     }
 

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real browser keeps the agents' page open while their cluster is broken. Its pictures are those of the manual. */
+/**
+ * Keeps the status page open in a real browser during cluster failures. The screenshots in the manual come from this
+ * test.
+ */
 @Tag("slow")
 class PageIT {
     private static final String NOTHING_LOST = "No acknowledged write was lost";
@@ -77,7 +80,8 @@ class PageIT {
                             .map(text -> withoutFigures(text.replaceFirst("^n\\d: ", "")))
                             .toList());
         });
-        // A bar keeps the worst of its ten seconds, and the vacancy is shorter than the time between two looks.
+        // Each bar shows the worst state of its ten seconds, and the time without a lease holder is shorter than the
+        // polling interval.
         browser.await(
                 "the last hour shows the failover",
                 () -> browser.texts("#hour .key").stream().anyMatch(List.of("not known", "no")::contains));
@@ -117,13 +121,16 @@ class PageIT {
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
             cluster.succeed("clusterctl", "backup", "verify");
             browser.await(
-                    "a proof has its age", () -> browser.text("#backups").matches(".*Last proved backup \\d+ s ago.*"));
-            browser.await("nothing waits", () -> browser.text("#restart").isEmpty());
+                    "the age of the last verification is shown", () -> browser.text("#backups").matches(".*Last proved backup \\d+ s ago.*"));
+            browser.await("no restart is pending", () -> browser.text("#restart").isEmpty());
             browser.lookOnAllScreens("backups");
         }
     }
 
-    /** Browsers run on the hosts, so that one of them is on the side that is cut off. Needs what {@link CutIT} needs. */
+    /**
+     * The browsers run on the nodes' hosts, so that one of them is on the partitioned side. The requirements are the
+     * same as for {@link CutIT}.
+     */
     @Test
     void both_sides_of_a_cut_say_what_they_know() throws IOException {
         Optional<String> obstacle = NodeNetwork.obstacle();
@@ -158,7 +165,7 @@ class PageIT {
         return Browser.start(directory, cluster.network.on(node, List.of("/usr/bin/chromium")));
     }
 
-    /** The bar gets shorter, and longer again. */
+    /** Waits until the lease bar has shrunk and then grown again. */
     private static void awaitRenewal(Browser browser) {
         browser.run("""
                 const bar = document.getElementById('bar');

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** One figure of the same servers with agents and without, taken in turns, so that what else the machine does meets both. */
+/**
+ * Paired measurements of the same servers with and without agents. They are taken alternately, so that other load on
+ * the machine affects both equally.
+ */
 final class Pairs {
     private record Pair(double with, double without) {
         double ratio() {
@@ -23,12 +26,12 @@ final class Pairs {
         return median(Pair::without);
     }
 
-    /** Of the medians. */
+    /** Returns the ratio of the two medians. */
     double ratio() {
         return median(Pair::with) / medianWithout();
     }
 
-    /** Both medians, their ratio, and the least and the greatest ratio of a pair. */
+    /** Formats both medians, their ratio, and the smallest and largest ratio of a single pair. */
     @Override
     public String toString() {
         return String.format(
@@ -46,7 +49,7 @@ final class Pairs {
         return median(all.stream().map(figure::applyAsDouble).toList());
     }
 
-    /** The one in the middle, or between the two there. */
+    /** Returns the median. For an even number of values, this is the mean of the two middle values. */
     static double median(List<Double> figures) {
         List<Double> sorted = figures.stream().sorted().toList();
         return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;

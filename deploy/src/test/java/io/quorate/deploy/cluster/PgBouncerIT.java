@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Clients of the real PgBouncer, which {@code clusterctl follow} steers, while the primary moves and while things die. */
+/**
+ * Tests clients of a real PgBouncer, controlled by {@code clusterctl follow}, during switchovers and process failures.
+ */
 @ExtendWith(SharedCluster.class)
 class PgBouncerIT {
     private static final int MOST_FAILURES = 5;
@@ -36,7 +38,10 @@ class PgBouncerIT {
         switchOverUnderPgbench(incident.cluster(), Integer.getInteger("pool.switchovers", 100));
     }
 
-    /** One pgbench keeps its connections, the other has a new one for each transaction. */
+    /**
+     * Runs switchovers under two pgbench loads. One keeps its connections, and the other opens a new connection for
+     * each transaction.
+     */
     private static void switchOverUnderPgbench(LocalCluster cluster, int switchovers) throws IOException, SQLException {
         try (FollowedPool pool = new FollowedPool(cluster)) {
             ForeignProgram follower = pool.startFollower();
@@ -65,7 +70,10 @@ class PgBouncerIT {
         }
     }
 
-    /** One that fails is told of, and repeated: what has become of the transactions is of interest all the more. */
+    /**
+     * Runs the switchovers. A failed switchover is recorded and repeated, because its effect on the transactions is of
+     * particular interest.
+     */
     private static List<String> switchOver(LocalCluster cluster, FollowedPool pool, int count) throws SQLException {
         List<String> failed = new ArrayList<>();
         for (int turn = 1; turn <= count + failed.size(); turn++) {
@@ -80,7 +88,10 @@ class PgBouncerIT {
         return failed;
     }
 
-    /** It moves off the node of a new primary, and the outcome of a command that meets that move is not known. */
+    /**
+     * Waits until the coordinator has moved off the new primary's node. A command that is sent during that move has an
+     * unknown outcome.
+     */
     private static void awaitCoordinator(LocalCluster cluster) {
         cluster.await(
                 "another node than the primary coordinates",
@@ -135,7 +146,7 @@ class PgBouncerIT {
             }
             pool.awaitServer(awaitSuccessor(incident));
             cluster.awaitThat(
-                    "the former primary has told of the drain",
+                    "the former primary has logged the drain timeout",
                     Incident.STREAMS,
                     () -> ask(cluster, "events").stdout().contains("its transactions did not end within 1000 ms"));
         }
@@ -217,7 +228,7 @@ class PgBouncerIT {
         void strike(FollowedPool pool, ForeignProgram follower) throws IOException;
     }
 
-    /** An open transaction makes the pause of a switchover last. */
+    /** Injects a fault while PgBouncer is paused for a switchover. An open transaction prolongs the pause. */
     private static void duringPause(Incident incident, List<String> options, Fault fault)
             throws IOException, SQLException {
         try (FollowedPool pool = new FollowedPool(incident.cluster())) {
@@ -275,7 +286,7 @@ class PgBouncerIT {
 
     private static void awaitTransactions(FollowedPool pool) throws SQLException {
         long before = history(pool);
-        Waiting.until("pgbench goes on", FollowedPool.SOON, () -> history(pool) > before + 10, pool::describe);
+        Waiting.until("pgbench makes progress", FollowedPool.SOON, () -> history(pool) > before + 10, pool::describe);
     }
 
     private static long history(FollowedPool pool) throws SQLException {

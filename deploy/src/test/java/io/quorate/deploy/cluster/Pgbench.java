@@ -15,17 +15,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * pgbench(1) as the application of a cluster: four clients, TPC-B-like, on whichever server is writable.
+ * Runs pgbench(1) against the writable server of a cluster, with four clients and the TPC-B-like workload.
  *
- * @param uri of the cluster
- * @param logs an empty directory
+ * @param uri the connection URI of the cluster
+ * @param logs an empty directory for the transaction logs
  */
 record Pgbench(String uri, Path logs) {
     private static final Pattern THROUGHPUT = Pattern.compile("(?m)^tps = ([0-9.]+) ");
     private static final Duration GRACE = Duration.ofSeconds(60);
     private static final String SCALE = "10";
 
-    /** Where a line of the log has the time of a transaction, and how late it began, both in microseconds (manual, pgbench). */
+    /**
+     * The fields of a transaction log line that contain the latency and the schedule lag, both in microseconds. See the
+     * pgbench manual.
+     */
     private static final int TIME = 2;
 
     private static final int LAG = 6;
@@ -34,14 +37,17 @@ record Pgbench(String uri, Path logs) {
         run(Duration.ZERO, List.of("-i", "-q", "-s", SCALE));
     }
 
-    /** Transactions in a second, as many as there can be. */
+    /** Returns the transactions per second without a rate limit. */
     double throughput(Duration time) {
         Matcher tps = THROUGHPUT.matcher(run(time, load(time)));
-        assertThat(tps.find()).as("pgbench tells its throughput").isTrue();
+        assertThat(tps.find()).as("pgbench reports its throughput").isTrue();
         return Double.parseDouble(tps.group(1));
     }
 
-    /** Of one transaction, its COMMIT included, in milliseconds; the median, at this rate in a second. */
+    /**
+     * Returns the median latency of a transaction, including its COMMIT, in milliseconds at the given number of
+     * transactions per second.
+     */
     double medianLatency(Duration time, double rate) throws IOException {
         List<String> options = new ArrayList<>(load(time));
         options.addAll(List.of(

@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A database of pgbench(1) that somebody has made by hand, who knows nothing of Quorate. Closing it ends its server and removes it. */
+/**
+ * A pgbench(1) database that was created manually, without Quorate. Closing it stops the server and removes the files.
+ */
 final class PgbenchDatabase implements AutoCloseable {
     static final String NAME = "bench";
 
@@ -27,7 +29,7 @@ final class PgbenchDatabase implements AutoCloseable {
         this.server = server;
     }
 
-    /** Makes it, with some transactions behind it; its server is stopped. */
+    /** Creates the database, runs some transactions, and stops the server. */
     static PgbenchDatabase make() throws IOException {
         Path folder = Files.createTempDirectory("quorate").toRealPath();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -69,7 +71,7 @@ final class PgbenchDatabase implements AutoCloseable {
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
 
-    /** What psql prints, asked of the server that was started by hand. */
+    /** Runs a query with psql on the manually started server and returns the output. */
     String query(String sql) {
         return run("psql", "-h", server.folder().toString(), "-p", port(), "-U", SUPERUSER, "-d", NAME, "-Atc", sql);
     }

@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a configured priority decides, and what it does not. */
+/** Tests when the configured priority determines the next primary, and when it does not. */
 @Tag("slow")
 class PriorityIT {
-    /** They rise with the names, for without them the first name would win among equals. */
+    /** The priorities increase with the node names, because without priorities the first name would win a tie. */
     private static final ClusterShape RISING = new ClusterShape(3, false, Map.of("n1", 40, "n3", 60));
 
     @RegisterExtension
@@ -28,7 +28,7 @@ class PriorityIT {
         String preferred = incident.standbys().get(1);
         InsertLoad load = endedLoad(incident);
         cluster.awaitThat(
-                "all hold equally much",
+                "all nodes are at the same WAL position",
                 Incident.STREAMS,
                 () -> positions(incident).size() == 1);
         cluster.crash(incident.primary(), "host");
@@ -58,7 +58,7 @@ class PriorityIT {
             Succession seen = Succession.watch(cluster, incident.primary(), Incident.WRITABLE);
             incident.awaitRows("rows on the new primary", load);
             Duration rejoin = incident.start(incident.primary());
-            incident.report("lower priority holds more (" + seen.text() + ")", load, rejoin);
+            incident.report("lower priority has more WAL (" + seen.text() + ")", load, rejoin);
             assertThat(incident.nextHolder()).isEqualTo(holds);
         }
     }
@@ -70,7 +70,7 @@ class PriorityIT {
         }
     }
 
-    /** Where the WAL of each node ends. */
+    /** Returns the distinct WAL end positions of the nodes. */
     private static Set<String> positions(Incident incident) throws SQLException {
         Set<String> positions = new TreeSet<>();
         for (String name : RISING.names()) {

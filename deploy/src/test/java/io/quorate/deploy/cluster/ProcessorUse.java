@@ -13,7 +13,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** How busy all processors of this machine are, from its making until it is closed. Where none is idle, steps side by side end no sooner. */
+/**
+ * Samples the CPU utilization of this machine from construction until it is closed. If no CPU is idle, running steps in
+ * parallel does not make them finish sooner.
+ */
 final class ProcessorUse implements AutoCloseable {
     private static final long BETWEEN_LOOKS_MILLIS = 20;
 
@@ -26,15 +29,23 @@ final class ProcessorUse implements AutoCloseable {
         looking = thread.scheduleWithFixedDelay(this::look, 0, BETWEEN_LOOKS_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** @param idle also while they wait for a disk */
+    /**
+     * The CPU time counters of /proc/stat.
+     *
+     * @param idle the idle time, including I/O wait
+     */
     record Ticks(long all, long idle) {
         private static final int IDLE = 3;
         private static final int WAITING = 4;
 
-        /** The columns after these count the time of guests once more. */
+        /** The later columns repeat guest time that these columns already include. */
         private static final int COLUMNS = 8;
 
-        /** @param line the first one of /proc/stat */
+        /**
+         * Parses the counters.
+         *
+         * @param line the first line of /proc/stat
+         */
         static Ticks of(String line) {
             long[] columns = Arrays.stream(line.split(" +", -1))
                     .skip(1)
@@ -49,10 +60,10 @@ final class ProcessorUse implements AutoCloseable {
         }
     }
 
-    /** Between the last looks before these two moments of {@link System#nanoTime}. */
+    /** Returns the utilization between the last samples taken before the two {@link System#nanoTime} values. */
     double percentBusy(long from, long until) {
         if (looking.isDone()) {
-            throw new IllegalStateException("the processors are not looked at any more");
+            throw new IllegalStateException("CPU sampling has stopped");
         }
         return seen.floorEntry(until)
                 .getValue()

@@ -14,25 +14,28 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A program that ran to its end. */
+/** The result of a program that has exited. */
 record ProgramRun(int exitCode, String stdout, String stderr) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Both streams, for the message of an assertion. */
+    /** Returns the exit code and both output streams, for use in an assertion message. */
     String output() {
         return "exit code " + exitCode + "\n" + stdout + stderr;
     }
 
-    /** What it printed; nothing in it if it printed nothing. */
+    /** Parses the standard output as JSON. Returns a missing node if the output is blank. */
     JsonNode json() {
         try {
             return stdout.isBlank() ? MissingNode.getInstance() : JSON.readTree(stdout);
         } catch (JsonProcessingException e) {
-            throw new AssertionError("this is no JSON: " + output(), e);
+            throw new AssertionError("output is not valid JSON: " + output(), e);
         }
     }
 
-    /** Runs with this environment and nothing else, except for a path to the system's programs. Ends it when it takes longer. */
+    /**
+     * Runs a command with only the given environment variables and a default PATH. Kills the program if it exceeds the
+     * deadline.
+     */
     static ProgramRun of(Map<String, String> environment, Duration deadline, List<String> command) {
         try {
             Path stdout = Files.createTempFile("program", ".out");
@@ -53,7 +56,7 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
                 ProgramRun run = new ProgramRun(
                         hasEnded ? process.exitValue() : -1, Files.readString(stdout), Files.readString(stderr));
                 if (!hasEnded) {
-                    throw new AssertionError(command + " did not end within " + deadline + ": " + run.output());
+                    throw new AssertionError(command + " did not exit within " + deadline + ": " + run.output());
                 }
                 return run;
             } finally {
@@ -65,7 +68,7 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
         }
     }
 
-    /** With what it has started, which may hold the lock of a cluster that is to be removed. */
+    /** Kills the process and its descendants, which may hold the lock of a cluster that is about to be removed. */
     private static void end(Process process) {
         Stream.concat(process.descendants(), Stream.of(process.toHandle()))
                 .toList()

@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * What clusterctl is asked several times a second, in this process: a virtual machine for each look would cost more than the cluster that is
- * looked at. The packaged program is what {@link ClusterctlIT} tries, and what carries out every order.
+ * Runs clusterctl queries in this process. Tests poll several times per second, and starting a JVM for each poll would
+ * cost more than the cluster itself. {@link ClusterctlIT} tests the packaged program, which also runs every command
+ * that changes something.
  */
 final class Question {
     private static final int MOST_NODES = 9;
@@ -20,8 +21,10 @@ final class Question {
     private Question() {}
 
     /**
-     * @param cluster where its nodes have their files
-     * @param endpoints separated by commas
+     * Runs a clusterctl query.
+     *
+     * @param cluster the directory that contains the files of the nodes
+     * @param endpoints a comma-separated list of agent endpoints
      */
     static ProgramRun ask(Path cluster, String endpoints, String... arguments) {
         List<String> all = new ArrayList<>(List.of("--endpoints=" + endpoints));
@@ -36,7 +39,7 @@ final class Question {
         }
     }
 
-    /** Of whichever node has one; a cluster that speaks plaintext has none. */
+    /** Returns the client certificate file of any node that has one, or "none" for a plaintext cluster. */
     static String access(Path cluster) {
         return IntStream.rangeClosed(1, MOST_NODES)
                 .mapToObj(number -> cluster.resolve("n" + number + "/state/tls/operator.pem"))

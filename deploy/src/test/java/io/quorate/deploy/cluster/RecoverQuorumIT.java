@@ -13,7 +13,10 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Two of three nodes are lost for good, and the third goes on by an operator's word; the two come back all the same. */
+/**
+ * Tests quorum recovery: two of three nodes are declared permanently lost, an operator recovers the cluster on the
+ * third, and the two lost nodes then return.
+ */
 @Tag("slow")
 class RecoverQuorumIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -40,12 +43,12 @@ class RecoverQuorumIT {
             try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
                 cluster.crash(standbys.get(1), "host");
                 cluster.await(
-                        "only " + survivor + " counts",
+                        "only " + survivor + " is a synchronous standby",
                         PATIENCE,
                         now -> now.established().equals(Optional.of(List.of(survivor))));
                 awaitMore(cluster, load);
                 cluster.crash(primary, "host");
-                cluster.await("no majority any more", PATIENCE, now -> !now.isQuorum());
+                cluster.await("the quorum is lost", PATIENCE, now -> !now.isQuorum());
                 acknowledged = load.acknowledgements().ids();
                 table = load.table();
 
@@ -77,7 +80,7 @@ class RecoverQuorumIT {
 
             cluster.crashHosts(lost);
             cluster.await(
-                    "no leader, and none of the lost is heard of any more",
+                    "there is no leader, and all lost nodes are unreachable",
                     PATIENCE,
                     now -> !now.isQuorum()
                             && now.coordinator().equals("unknown")
@@ -104,7 +107,10 @@ class RecoverQuorumIT {
         assertThat(run.output()).contains(said);
     }
 
-    /** They return together, and are a majority of the voters that once were. */
+    /**
+     * Starts the lost nodes together, so that they form a majority of the former voters, and checks that they are
+     * rejected.
+     */
     private static void assertLeftBehind(LocalCluster cluster, List<String> lost) throws Exception {
         lost.forEach(cluster::start);
         for (String name : lost) {
@@ -119,7 +125,7 @@ class RecoverQuorumIT {
         }
     }
 
-    /** A member of the group that is over joins the one that goes on. */
+    /** Adds a member of the former Raft group to the recovered group. */
     private static void takeIn(LocalCluster cluster, String name, String survivor) {
         cluster.succeed(
                 "clusterctl",
@@ -167,9 +173,12 @@ class RecoverQuorumIT {
         cluster.awaitThat("rows after " + seen + "; " + load.lastFailure(), PATIENCE, () -> load.count() > seen + 20);
     }
 
-    /** A standby that streams may still have to replay what it has received. */
+    /**
+     * Waits until the node has all acknowledged rows. A streaming standby may still have to replay WAL that it has
+     * received.
+     */
     private static void assertAllThere(LocalCluster cluster, String name, String table, Set<Long> acknowledged) {
-        cluster.awaitThat(name + " has all that was acknowledged", PATIENCE, () -> {
+        cluster.awaitThat(name + " has all acknowledged rows", PATIENCE, () -> {
             try (ServerProbe probe = cluster.probe(name)) {
                 return probe.ids(table).containsAll(acknowledged);
             }

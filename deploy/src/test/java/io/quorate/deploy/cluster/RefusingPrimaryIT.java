@@ -51,7 +51,10 @@ class RefusingPrimaryIT {
         }
     }
 
-    /** The age is simulated. Autovacuum cannot undo that, because a prepared transaction locks the table. */
+    /**
+     * Simulates the transaction ID age. Autovacuum cannot reduce the age, because a prepared transaction locks the
+     * table.
+     */
     private static void reachLimit(LocalCluster cluster, String primary) {
         String old = "((txid_current() + 2147483648 + 500000) % 4294967296)::text::xid";
         cluster.succeed(

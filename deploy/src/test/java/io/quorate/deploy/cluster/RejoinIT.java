@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** How a node comes back whose data are not those of the cluster: too many rows, or none at all. */
+/** Tests how a node rejoins when its data differs from the cluster's, because it has extra rows or no data at all. */
 @ExtendWith(SharedCluster.class)
 class RejoinIT {
     private static final String WAL_ON_DISK = "SELECT pg_current_wal_flush_lsn()";
@@ -24,11 +24,11 @@ class RejoinIT {
         String primary = incident.primary();
         try (InsertLoad load = incident.load();
                 ServerProbe probe = cluster.probe(primary)) {
-            incident.awaitRows("rows that all have", load);
+            incident.awaitRows("rows that all nodes have", load);
             cluster.crashHosts(incident.standbys());
             CompletableFuture<String> lonely = insertAlone(cluster, primary, load.table(), probe);
             cluster.crash(primary, "host");
-            assertThat(lonely.join()).as("what the client of the row was told").isNotEqualTo("inserted");
+            assertThat(lonely.join()).as("the result that the inserting client received").isNotEqualTo("inserted");
             AgentLog log = AgentLog.of(cluster.node(primary));
             incident.standbys().forEach(cluster::start);
             incident.awaitSuccessor(load);
@@ -39,7 +39,10 @@ class RejoinIT {
         }
     }
 
-    /** Returns when the row is on the primary's disk; what becomes of it, its client is told later. */
+    /**
+     * Starts an insert and returns when the row is on the primary's disk. The future completes with the result that the
+     * client later receives.
+     */
     private static CompletableFuture<String> insertAlone(
             LocalCluster cluster, String primary, String table, ServerProbe probe) throws SQLException {
         String before = probe.value(WAL_ON_DISK);
@@ -51,7 +54,7 @@ class RejoinIT {
                 },
                 command -> new Thread(command, "lonely-client").start());
         cluster.awaitThat(
-                "the primary alone has the row",
+                "only the primary has the row",
                 Incident.WRITABLE,
                 () -> !Objects.equals(before, probe.value(WAL_ON_DISK)));
         return answer;

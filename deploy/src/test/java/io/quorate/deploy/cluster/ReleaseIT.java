@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A whole cluster is given back to its owner, who goes on with one ordinary server. */
+/** Tests detaching a cluster, after which its data runs as one standalone PostgreSQL server. */
 @Tag("slow")
 class ReleaseIT {
     private static final Duration LATEST_FORMAT = Duration.ofSeconds(60);
@@ -28,7 +28,7 @@ class ReleaseIT {
             try (load) {
                 incident.awaitRows("rows before", load);
                 beginAndCancel(cluster, incident.primary());
-                incident.awaitRows("rows after a release that was cancelled", load);
+                incident.awaitRows("rows after a cancelled detach", load);
                 cluster.crash(absent, "host");
                 incident.awaitRows("rows without " + absent, load);
             }
@@ -53,7 +53,7 @@ class ReleaseIT {
         }
     }
 
-    /** Nothing is left of the nodes that were there. */
+    /** Detaches the cluster and checks that no process remains on the nodes that were running. */
     private static void release(LocalCluster cluster, String primary, String standby) {
         ProgramRun run = cluster.run("clusterctl", "detach", "--yes");
 
@@ -62,7 +62,7 @@ class ReleaseIT {
                 .startsWith("released after")
                 .contains(cluster.data(primary).toString());
         for (String node : List.of(primary, standby)) {
-            cluster.awaitThat("the agent of " + node + " leaves", SOON, () -> !isSupervised(cluster, node));
+            cluster.awaitThat("the agent of " + node + " exits", SOON, () -> !isSupervised(cluster, node));
             assertThat(cluster.guards(node).pids()).as("guards of " + node).isEmpty();
             assertThat(cluster.processes(node).postgres())
                     .as("PostgreSQL of " + node)
@@ -76,13 +76,16 @@ class ReleaseIT {
         assertRefusal(cluster, standby, "its data are those of " + primary);
         cluster.start(absent);
         cluster.awaitThat(
-                "the agent of " + absent + " finds nobody",
+                "the agent of " + absent + " reports that it has no quorum",
                 SOON,
                 () -> cluster.statusSeenFrom(absent).problemsOf(absent).stream()
                         .anyMatch(text -> text.contains("no majority of the voters is in reach")));
     }
 
-    /** A primary whose checkpoint does not end is not stopped yet. */
+    /**
+     * Starts a detach and cancels it. The checkpointer is suspended, so that the primary cannot be stopped in the
+     * meantime.
+     */
     private static void beginAndCancel(LocalCluster cluster, String primary) {
         cluster.awaitThat(
                 "every agent is known to be new enough",
@@ -129,11 +132,11 @@ class ReleaseIT {
         assertThat(cluster.data(node).resolve("standby.signal")).isDirectory();
     }
 
-    /** An agent that is started again says why it leaves, and touches nothing. */
+    /** Checks that a restarted agent logs the reason and exits without changing anything. */
     private static void assertRefusal(LocalCluster cluster, String node, String words) throws IOException {
         Path exit = cluster.node(node).resolve("agent.exit");
         ProgramRun unused = cluster.run("start", node);
-        cluster.awaitThat("the agent of " + node + " refuses", SOON, () -> Files.exists(exit));
+        cluster.awaitThat("the agent of " + node + " refuses to start", SOON, () -> Files.exists(exit));
         assertThat(Files.readString(exit).strip()).isEqualTo("5");
         assertThat(LocalCluster.end(cluster.node(node).resolve("log/agent.log")))
                 .contains(words);

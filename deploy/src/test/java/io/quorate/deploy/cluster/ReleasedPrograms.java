@@ -10,13 +10,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** The distribution of an earlier release, built from its commit: the checkout has to have its history. */
+/** Builds the distribution of an earlier version from its commit. The checkout must contain the Git history. */
 final class ReleasedPrograms {
     private static final Duration BUILDING = Duration.ofMinutes(20);
 
     private ReleasedPrograms() {}
 
-    /** The archive, in this folder. */
+    /** Builds the distribution in the given directory and returns the path of its archive. */
     static Path build(String commit, Path folder) throws IOException {
         Path sources = Files.createDirectories(folder.resolve(commit));
         Path archive = sources.resolve("deploy/target/quorate-" + System.getProperty("quorate.version") + ".tar.gz");

@@ -16,21 +16,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Somebody renames the data directory of the running primary, which PostgreSQL does not notice: it goes on writing where its files are. The
- * node must not take it for dead, nor leave it running beside the next primary.
+ * Tests renaming the data directory of a running primary. PostgreSQL does not notice and keeps writing to the renamed
+ * directory. The agent must neither assume that the server has stopped nor leave it running alongside the next primary.
  */
 @ExtendWith(SharedCluster.class)
 class RenamedDirectoryIT {
     private static final Duration COMMAND = Duration.ofMinutes(1);
 
-    /** What stands in the old place afterwards. */
+    /** What exists at the original path after the rename. */
     private enum Instead {
         NOTHING,
         AN_EMPTY_DIRECTORY,
         A_COPY
     }
 
-    /** The one that can be taken for what was there. */
+    /** Covers the case in which the replacement could be mistaken for the original directory. */
     @Test
     void a_primary_whose_directory_is_replaced_by_a_copy_is_ended_and_the_node_comes_back(Incident incident)
             throws SQLException, IOException {
@@ -107,10 +107,14 @@ class RenamedDirectoryIT {
         return data.resolveSibling("data-copy");
     }
 
-    /** Nothing moves meanwhile, as for a snapshot. What takes long is copied before: the node has to be back before its lease ends. */
+    /**
+     * Copies the data directory while the node is frozen, like a snapshot. Most files are copied beforehand, because
+     * the node must resume before its lease expires.
+     */
     private static void copyAsAfterACrash(LocalCluster cluster, String node, Path copy) {
         String data = cluster.data(node).toString();
-        // Files come and go under it; the second time counts.
+        // Files appear and disappear during this copy, so errors are ignored. The second copy makes the result
+        // consistent.
         var unused =
                 ProgramRun.of(Map.of(), COMMAND, ServerAccount.command(List.of("cp", "-a", data, copy.toString())));
         cluster.succeed("freeze", node, "host");
@@ -121,7 +125,9 @@ class RenamedDirectoryIT {
         }
     }
 
-    /** A process that has ended works nowhere, also while its parent has not noticed. */
+    /**
+     * Returns true if the process is running. An exited process has no working directory, even while it is a zombie.
+     */
     private static boolean isWorking(long pid) {
         return Files.exists(Path.of("/proc", Long.toString(pid), "cwd"));
     }

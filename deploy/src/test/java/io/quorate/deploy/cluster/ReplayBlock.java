@@ -9,8 +9,8 @@ import java.sql.Statement;
 import java.time.Duration;
 
 /**
- * Keeps a standby from replaying what it receives: a reader there holds a table that the primary drops. By default PostgreSQL bears that
- * for 30 s (max_standby_streaming_delay). Closing it lets the reader go.
+ * Blocks WAL replay on a standby: a reader on the standby locks a table that the primary then drops. By default
+ * PostgreSQL tolerates the conflict for 30 s (max_standby_streaming_delay). Closing this object disconnects the reader.
  */
 final class ReplayBlock implements AutoCloseable {
     private static final Duration VISIBLE = Duration.ofSeconds(30);
@@ -41,7 +41,7 @@ final class ReplayBlock implements AutoCloseable {
         return new ReplayBlock(reader, probe);
     }
 
-    /** What it has received and not replayed. */
+    /** Returns the number of bytes that the standby has received but not replayed. */
     long unreplayedBytes() throws SQLException {
         String bytes =
                 standby.value("SELECT pg_wal_lsn_diff(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())::bigint");

@@ -14,13 +14,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The alarms of a whole cluster whose repository is unmounted, differs between nodes or receives a damaged backup. */
+/**
+ * Tests the alarms of a real cluster whose backup repository is unmounted, differs between nodes, or receives a damaged
+ * backup.
+ */
 @Tag("slow")
 class RepositoryFaultsIT {
     private static final Duration LONG = Duration.ofMinutes(2);
     private static final int CRITICAL = 2;
 
-    /** pgBackRest's locks are those of the machine, by stanza. */
+    /** The stanza name is unique, because pgBackRest locks each stanza machine-wide. */
     private final String stanza = "faults-" + ProcessHandle.current().pid();
 
     private LocalCluster cluster;
@@ -127,7 +130,10 @@ class RepositoryFaultsIT {
         awaitCheck(0);
     }
 
-    /** The stand-in for ssh gives one node a stale copy of the repository host's directory. It recognises the node by its agent. */
+    /**
+     * A stub of ssh gives one node a stale copy of the repository host's directory. The stub identifies the node by its
+     * agent process.
+     */
     @Test
     void a_standby_that_sees_a_stale_copy_of_the_repository_is_an_alarm() throws IOException, InterruptedException {
         Path repository = ServerAccount.newDirectory(folder);

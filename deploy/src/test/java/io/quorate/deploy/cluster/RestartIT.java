@@ -9,14 +9,15 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * An agent that is killed and started again takes its running PostgreSQL over, whatever part of it is primary or leads. The lease is longer
- * here than by default: how much of it the start of a JVM takes is this machine's affair, and is printed; that adoption works is ours.
+ * Tests that an agent that is killed and restarted adopts its running PostgreSQL server, whether the node is the
+ * primary or the Raft leader. The lease is longer than the default, because JVM startup time depends on the machine.
+ * That time is only printed; the test checks that adoption works.
  */
 class RestartIT {
     private static final Duration LEASE = Duration.ofSeconds(60);
     private static final Map<String, String> CLUSTER = Map.of(
             "QUORATE_LEASE_DURATION", LEASE.toSeconds() + "s", LocalCluster.POSTGRESQL, LocalCluster.LATER_VERSION);
-    /** Beyond what a busy machine holds a client up, and below what a stop and start of the server would take with a promotion. */
+    /** Longer than a busy machine delays a client, and shorter than a server restart with a promotion. */
     private static final Duration NO_PAUSE = Duration.ofSeconds(3);
 
     @Test
@@ -35,7 +36,7 @@ class RestartIT {
                 cluster.awaitThat(
                         "the agent runs", Incident.WRITABLE, () -> log.startUp().isPresent());
                 cluster.awaitThat(
-                        "the guards go by a deadline that the killed agent cannot have set",
+                        "the guards use a deadline that the killed agent cannot have set",
                         LEASE,
                         () -> guards.deadline().compareTo(latest) > 0);
                 incident.awaitRows("rows under the new agent", load);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Restores that meet trouble. The ordinary one: {@link BackupIT}. */
+/** Tests restores under adverse conditions. {@link BackupIT} covers the normal case. */
 @Tag("slow")
 class RestoreIT {
     private static final Duration LONG = Duration.ofMinutes(3);
@@ -85,12 +85,12 @@ class RestoreIT {
             restored(cluster, before);
             assertThat(backups.sql(ROWS)).isEqualTo("1 2");
             cluster.awaitThat(
-                    "the restored data have one", LONG, () -> backups.labels().size() > made + 1);
+                    "the restored data has a backup", LONG, () -> backups.labels().size() > made + 1);
 
             cluster.succeed("clusterctl", "upgrade-server", "--back", "--yes");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3");
             cluster.awaitThat(
-                    "so have those of before", LONG, () -> backups.labels().size() > made + 2);
+                    "the data from before the restore has a new backup", LONG, () -> backups.labels().size() > made + 2);
             backups.sql("INSERT INTO t VALUES (4)");
             restored(cluster, "latest");
             assertThat(backups.sql(ROWS)).isEqualTo("1 2 3 4");
@@ -108,7 +108,7 @@ class RestoreIT {
             backups.sql("INSERT INTO t VALUES (2)");
 
             cluster.awaitThat(
-                    "the status tells it",
+                    "the status reports the stuck archive",
                     LONG,
                     () -> cluster.run("clusterctl", "status", "--output=json")
                             .stdout()
@@ -121,7 +121,8 @@ class RestoreIT {
             assertThat(cluster.run("clusterctl", "check", "--nagios", "archive").stdout())
                     .contains("WARNING", "the archive lacks");
             String before = backups.sql("SELECT now()");
-            // As people do at night: now nothing waits, and the archive has none of it.
+            // A common emergency workaround. No WAL is waiting to be archived any more, but the archive does not
+            // contain it.
             cluster.succeed("clusterctl", "settings", "set", "archive_command=true");
             backups.sql("INSERT INTO t VALUES (3)");
             restored(cluster, "latest");
@@ -131,7 +132,10 @@ class RestoreIT {
         }
     }
 
-    /** By the directory that is there at that step: the backup is copied, the data leave their place, WAL is replayed. */
+    /**
+     * Kills the agent at a step of the restore that is identified by a path that exists then: copying the backup,
+     * moving the current data away, or replaying WAL.
+     */
     @ParameterizedTest
     @CsvSource({
         "data.quorate-incoming/base, agent",
@@ -150,7 +154,7 @@ class RestoreIT {
 
             CompletableFuture<ProgramRun> broken = CompletableFuture.supplyAsync(() -> restore(cluster, before));
             cluster.awaitThat(
-                    "there is " + sign,
+                    sign + " exists",
                     LONG,
                     () -> Files.exists(cluster.node("n1").resolve(sign)));
             cluster.crash("n1", part);
@@ -208,14 +212,14 @@ class RestoreIT {
                 assertThat(sql(next, "SELECT current_setting('work_mem'), to_regrole('clerk')"))
                         .isEqualTo("7MB|clerk");
                 next.awaitThat(
-                        "the slot is there",
+                        "the slot exists",
                         LONG,
                         () -> sql(next, "SELECT slot_name FROM pg_replication_slots")
                                 .equals("barman"));
                 sql(next, "INSERT INTO t VALUES (2)");
                 String segment = sql(next, "SELECT pg_walfile_name(pg_switch_wal())");
                 next.awaitThat(
-                        "it is archived",
+                        "the segment is archived",
                         LONG,
                         () -> sql(next, "SELECT last_archived_wal >= '" + segment + "' FROM pg_stat_archiver")
                                 .equals("t"));

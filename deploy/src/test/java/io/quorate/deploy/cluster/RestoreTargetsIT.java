@@ -13,7 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Recovery targets in a running cluster, whose restores and their undoing put several database systems into one repository. */
+/**
+ * Tests recovery targets in a running cluster, where restores and undos put several database systems into one
+ * repository.
+ */
 @Tag("slow")
 class RestoreTargetsIT {
     private static final Duration LONG = Duration.ofMinutes(3);
@@ -68,7 +71,7 @@ class RestoreTargetsIT {
             assertThat(result.at("/loss/transactions").asInt()).isGreaterThanOrEqualTo(lost);
             assertThat(Instant.parse(result.at("/loss/until").asText())).isAfter(acknowledged);
 
-            cluster.awaitThat("the restored data have a backup", LONG, () -> !made.containsAll(backups.labels()));
+            cluster.awaitThat("the restored data has a backup", LONG, () -> !made.containsAll(backups.labels()));
             String repeated = backups.sql("SELECT pg_create_restore_point('it''s time')");
             assertThat(restore(cluster, "--to=name:it's time").stderr())
                     .contains("ambiguous", "--to lsn:" + lsn, "--to lsn:" + repeated);
@@ -88,7 +91,7 @@ class RestoreTargetsIT {
             String before = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (2)");
             restored(cluster, "--to=" + before);
-            cluster.awaitThat("the restored data have a backup", LONG, () -> !made.containsAll(backups.labels()));
+            cluster.awaitThat("the restored data has a backup", LONG, () -> !made.containsAll(backups.labels()));
             backups.sql("INSERT INTO t VALUES (3)");
             String ofRestoredData = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (4)");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Restores more than once and undoes it. The data that each restore retains must stay complete. */
+/** Tests repeated restores and undoing them. The data that each restore retains must stay complete. */
 @Tag("slow")
 class RestoreUndoIT {
     private static final Duration LONG = Duration.ofMinutes(3);
@@ -54,7 +54,7 @@ class RestoreUndoIT {
             backups.sql("INSERT INTO t VALUES (2)");
             backups.sql("SELECT pg_switch_wal()");
             backups.sql("CREATE TABLESPACE late LOCATION '" + location + "'");
-            // This time precedes the end of the backup that the tablespace makes due.
+            // This time precedes the end of the backup that creating the tablespace triggers.
             String second =
                     backups.sql("CREATE TABLE late TABLESPACE late AS SELECT 7 AS id; SELECT clock_timestamp()");
             backups.sql("INSERT INTO t VALUES (3)");
@@ -108,7 +108,7 @@ class RestoreUndoIT {
             for (String node : cluster.names()) {
                 printed.append(Files.readString(cluster.node(node).resolve("log/agent.log")));
             }
-            // The logs name the directory of this checkout, which may be called anything.
+            // The logs contain the path of this checkout, which could contain the word.
             String checkout = Path.of("..").toRealPath().toString();
             assertThat(printed.toString().replace(checkout, "").lines())
                     .noneMatch(line -> line.matches("(?i).*upgrad.*"));

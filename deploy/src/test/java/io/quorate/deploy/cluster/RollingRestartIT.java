@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** An operator has PostgreSQL read its configuration again and restarted, while an application writes. */
+/** Tests configuration reloads and rolling restarts of PostgreSQL while an application writes. */
 @ExtendWith(SharedCluster.class)
 class RollingRestartIT {
     private static final String SETTING = "max_files_per_process";
@@ -29,7 +29,7 @@ class RollingRestartIT {
         try (InsertLoad load = incident.load()) {
             for (String node : cluster.names()) {
                 Files.writeString(userConfig(cluster, node), SETTING + " = " + next + "\n", StandardOpenOption.APPEND);
-                // No UTF-8, and nothing that keeps a client out of the next primary.
+                // This line is not valid UTF-8, which must not prevent clients from connecting to the next primary.
                 Path lines = userConfig(cluster, node).resolveSibling("pg_hba.user.conf");
                 Files.write(lines, "# B\u00fcro\n".getBytes(StandardCharsets.ISO_8859_1), StandardOpenOption.APPEND);
             }
@@ -43,7 +43,7 @@ class RollingRestartIT {
                     .endsWith(String.join(", ", incident.standbys()) + ", " + incident.primary() + "\n");
             System.out.print(restart.output());
             incident.awaitRows("rows on the new primary", load);
-            Figure figure = incident.report("restarted one after the other", load, Duration.ZERO);
+            Figure figure = incident.report("rolling restart", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch() + 1);
         }
         for (String node : cluster.names()) {
@@ -89,7 +89,7 @@ class RollingRestartIT {
             cluster.succeed("clusterctl", "restart", incident.primary(), "--in-place", "--yes");
             System.out.printf("restarted in place: %d ms%n", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
 
-            incident.awaitRows("rows after it", load);
+            incident.awaitRows("rows after the restart", load);
             Figure figure = incident.report("primary restarted in place", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch());
         }
@@ -110,7 +110,7 @@ class RollingRestartIT {
             System.out.print(reinit.output());
             assertThat(reinit.stdout()).startsWith("reinit of " + standby + " done");
             assertThat(data.resolve("base/old")).doesNotExist();
-            Figure figure = incident.report("a standby cloned anew", load, Duration.ZERO);
+            Figure figure = incident.report("standby rebuilt", load, Duration.ZERO);
             assertThat(figure.epoch()).isEqualTo(incident.before().epoch());
         }
         List<Path> aside;

@@ -39,7 +39,7 @@ class RollingUpgradeIT {
                     replaceAgent(cluster, standby);
                 }
                 assertSessions(load, 1);
-                // The old agent may lead the Raft group for some seconds, and does not know.
+                // The old agent may be the Raft leader for a few seconds, and it does not report this problem.
                 cluster.await(
                         "the status names the last old agent",
                         AGENT,
@@ -52,7 +52,7 @@ class RollingUpgradeIT {
                 upgrade.awaitSuccessor(load);
                 replaceAgent(cluster, upgrade.primary());
 
-                // Nobody may lead for a moment, and then the events are told without a majority.
+                // There may briefly be no Raft leader, in which case the events are reported without a quorum.
                 cluster.awaitThat(
                         "the next format is used",
                         AGENT,
@@ -60,7 +60,7 @@ class RollingUpgradeIT {
                 assertSessions(load, 2);
                 takeOverToTls(cluster);
                 assertSessions(load, 2);
-                upgrade.report("agents replaced, then taken over to TLS", load, Duration.ZERO);
+                upgrade.report("agents replaced, then migrated to TLS", load, Duration.ZERO);
             }
             staysAwayWithTheOldRelease(cluster, released, upgrade.primary());
         }
@@ -150,7 +150,7 @@ class RollingUpgradeIT {
                 .isEqualTo(expected);
     }
 
-    /** The primary last. */
+    /** Migrates all nodes to TLS, with the primary last. */
     private static void takeOverToTls(LocalCluster cluster) throws IOException {
         List<String> nodes = new ArrayList<>(cluster.names());
         String primary = cluster.status().primary().orElseThrow();
@@ -163,7 +163,7 @@ class RollingUpgradeIT {
         return cluster.succeed("clusterctl", "events").stdout();
     }
 
-    /** Its supervisor starts the programs that are installed now. */
+    /** Restarts the agent, so that its supervisor starts the currently installed version. */
     private static void replaceAgent(LocalCluster cluster, String node) throws IOException {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.restartAgent(node);
@@ -177,7 +177,7 @@ class RollingUpgradeIT {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.restartAgent(node);
         cluster.awaitThat(
-                "an agent of the old release refuses to start", AGENT, () -> log.contains("written by a newer agent"));
+                "an agent of the old version refuses to start", AGENT, () -> log.contains("written by a newer agent"));
         cluster.install(UnpackedPrograms.ofThisRun().programs());
         List<String> others = new ArrayList<>(cluster.names());
         others.remove(node);

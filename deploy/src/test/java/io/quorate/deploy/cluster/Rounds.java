@@ -10,8 +10,9 @@ import org.junit.jupiter.params.provider.ArgumentsProvider;
 import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
- * The numbers of the rounds of a test that one run says little about: 1, or up to {@code -Dendurance.rounds}, without those that
- * {@link FinishedRounds} has. What a round draws, it draws by its number, so that it can be repeated.
+ * Provides the round numbers for a test that must be repeated to be meaningful. There is one round by default, or
+ * {@code -Dendurance.rounds} rounds, minus those recorded in {@link FinishedRounds}. The round number seeds the random
+ * choices, so that a round can be reproduced.
  */
 final class Rounds implements ArgumentsProvider {
     private static final String SETTING = "endurance.rounds";
@@ -24,10 +25,10 @@ final class Rounds implements ArgumentsProvider {
                 .mapToObj(Arguments::of);
     }
 
-    /** From these numbers on, the same for the same round. */
+    /** Returns a random number generator that is seeded with the round number. */
     static Random draws(int round) {
         Random random = new Random(round);
-        // The first numbers of neighbouring seeds are neighbours.
+        // Skip the first value, because adjacent seeds produce similar first values.
         random.nextInt();
         return random;
     }

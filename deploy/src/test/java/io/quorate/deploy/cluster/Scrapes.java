@@ -20,7 +20,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** What the agents of a cluster answer at {@code /metrics}, once a second, kept for promtool. */
+/** Scrapes {@code /metrics} of all agents of a cluster once per second and keeps the samples for promtool. */
 final class Scrapes implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
@@ -47,7 +47,7 @@ final class Scrapes implements AutoCloseable {
         seconds.add(values);
     }
 
-    /** Nothing of an agent that does not answer, as Prometheus has it. */
+    /** Returns the metrics of a node. As in Prometheus, an agent that does not respond yields no samples. */
     private String metrics(String node) {
         URI uri = URI.create("http://127.0.0.1:" + cluster.httpPort(node) + "/metrics");
         try {
@@ -62,7 +62,7 @@ final class Scrapes implements AutoCloseable {
         }
     }
 
-    /** Waits for so many more, and returns the second of the last one. */
+    /** Waits for the given number of further scrapes and returns the index, in seconds, of the last one. */
     int after(int more) {
         int wanted = seconds.size() + more;
         cluster.awaitThat(more + " more scrapes", Duration.ofSeconds(3L * more + 30), () -> {
@@ -72,7 +72,7 @@ final class Scrapes implements AutoCloseable {
         return wanted - 1;
     }
 
-    /** The values of each series, in the notation of promtool's tests. */
+    /** Returns the values of each series in the notation of promtool's unit tests. */
     Map<String, String> series() {
         List<Map<String, String>> all = List.copyOf(seconds);
         Map<String, String> series = new TreeMap<>();

@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** As whom agents and servers run: PostgreSQL refuses root, so for root it is {@code postgres}, as in {@code deploy/local}. */
+/**
+ * The operating system user that runs agents and servers. PostgreSQL refuses to run as root, so tests that run as root
+ * use {@code postgres}, as {@code deploy/local} does.
+ */
 final class ServerAccount {
     private static final String OF_ROOT = "postgres";
 
@@ -20,7 +23,7 @@ final class ServerAccount {
         return isRoot() ? OF_ROOT : System.getProperty("user.name", "");
     }
 
-    /** A new directory of that user. */
+    /** Creates a directory that this user owns. */
     static Path newDirectory(Path parent) throws IOException {
         Path directory = Files.createTempDirectory(parent, "home");
         Files.setOwner(
@@ -29,7 +32,7 @@ final class ServerAccount {
         return directory;
     }
 
-    /** The command, run as that user. */
+    /** Wraps a command so that it runs as this user. */
     static List<String> command(List<String> command) {
         if (!isRoot()) {
             return command;

@@ -12,15 +12,18 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** A client of one node's PostgreSQL, of the server behind its port whatever its role. Not for several threads. */
+/** A client of one node's PostgreSQL server, regardless of the server's role. This class is not thread-safe. */
 final class ServerProbe implements AutoCloseable {
-    /** What {@link #refusalOfRow} tries to insert. */
+    /** The ID that {@link #refusalOfRow} tries to insert. */
     static final long ROW = -1;
 
-    /** A server forks for each that knocks: many who knock all the time would slow down what they wait for. */
+    /**
+     * The delay between connection attempts. The server forks for each attempt, so constant retries would slow down the
+     * event that the test waits for.
+     */
     static final Duration BETWEEN_ATTEMPTS = Duration.ofMillis(100);
 
-    /** A node is primary in the status a moment before it lets clients in. */
+    /** The time to wait for a new primary, which appears in the status shortly before it accepts connections. */
     private static final Duration ADMISSION = Duration.ofSeconds(10);
 
     private static final String CLOSED = "28000";
@@ -33,7 +36,10 @@ final class ServerProbe implements AutoCloseable {
         this.url = url;
     }
 
-    /** Does it answer that it is not in recovery? False also when it does not answer. */
+    /**
+     * Returns true if the server responds that it is not in recovery, and false if it is in recovery or does not
+     * respond.
+     */
     boolean isWritable() {
         try (Statement statement = connection().createStatement();
                 ResultSet answer = statement.executeQuery("SELECT NOT pg_is_in_recovery()")) {
@@ -44,7 +50,7 @@ final class ServerProbe implements AutoCloseable {
         }
     }
 
-    /** The epoch that it says it is in, if it answers that it is not in recovery; nothing also when it does not answer. */
+    /** Returns the epoch that the server reports, or empty if it is in recovery or does not respond. */
     OptionalLong writableEpoch() {
         try {
             String epoch = value("SELECT CASE WHEN NOT pg_is_in_recovery() THEN current_setting('quorate.epoch') END");
@@ -54,7 +60,7 @@ final class ServerProbe implements AutoCloseable {
         }
     }
 
-    /** The one value that this SELECT asks for. */
+    /** Runs a SELECT and returns its single value. */
     @Nullable
     String value(String select) throws SQLException {
         try (Statement statement = connection().createStatement();
@@ -67,7 +73,7 @@ final class ServerProbe implements AutoCloseable {
         }
     }
 
-    /** The numbers in the column id, as soon as clients are let in. */
+    /** Returns the values of the table's {@code id} column, retrying until the server accepts connections. */
     Set<Long> ids(String table) throws SQLException {
         long end = System.nanoTime() + ADMISSION.toNanos();
         while (true) {
@@ -95,7 +101,7 @@ final class ServerProbe implements AutoCloseable {
         }
     }
 
-    /** The server's words when it is asked to insert a row; that it did is none. */
+    /** Tries to insert a row and returns the server's error message, or "inserted" if there was no error. */
     String refusalOfRow(String table) {
         try (Statement statement = connection().createStatement()) {
             statement.executeUpdate("INSERT INTO " + table + " VALUES (" + ROW + ")");

@@ -11,13 +11,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** PostgreSQL's settings, changed for all nodes at once. */
+/** Tests changing cluster-wide PostgreSQL parameters. */
 @Tag("slow")
 class SettingsIT {
-    /** Whoever says that it is the application gets in, with any password. */
+    /** A pg_hba.conf rule that lets the application user connect with any password. */
     private static final String TRUSTED = "host all app 127.0.0.1/32 trust";
 
-    /** No lease is to run out on a busy machine before a primary is lost on purpose. */
+    /** A long lease, so that it does not expire on a busy machine before the test kills a primary. */
     private static final Map<String, String> CLUSTER =
             Map.of("QUORATE_LEASE_DURATION", "15s", LocalCluster.POSTGRESQL, LocalCluster.LATER_VERSION);
 
@@ -40,7 +40,7 @@ class SettingsIT {
             addSlot(cluster);
             restartPrimaryFirstWithMore(cluster);
             for (String node : cluster.names()) {
-                cluster.awaitThat(node + " has a sound slot", LocalCluster.STANDS, () -> hasSoundSlot(cluster, node));
+                cluster.awaitThat(node + " has a valid slot", LocalCluster.STANDS, () -> hasSoundSlot(cluster, node));
             }
 
             String next = failOver(cluster);
@@ -67,10 +67,11 @@ class SettingsIT {
             cluster.start(first);
             cluster.awaitWhole(LocalCluster.STANDS);
             cluster.awaitThat(
-                    first + " has as much again as the new primary",
+                    first + " runs with the same value as the new primary again",
                     LocalCluster.STANDS,
                     () -> pendingRestarts(cluster).equals(List.of("100 60", "100 60", "100 60")));
-            // That may have taken a restart. Until it counts again, writes cannot do without the other standby.
+            // That may have needed a restart. Until the node is a synchronous standby again, writes depend on the other
+            // standby.
             cluster.awaitWhole(LocalCluster.STANDS);
 
             cluster.succeed("clusterctl", "restart", "--pending", "--yes");
@@ -82,7 +83,7 @@ class SettingsIT {
         }
     }
 
-    /** One at once, two with the next restart. */
+    /** Sets one parameter that takes effect immediately and two that need a restart. */
     private static void setForAll(LocalCluster cluster) {
         cluster.succeed(
                 "clusterctl",
@@ -104,12 +105,12 @@ class SettingsIT {
                 .hasSize(2 * 3);
     }
 
-    /** A standby has a copy as soon as it starts again. */
+    /** Adds a logical slot. Each standby has a copy of it after its next restart. */
     private static void addSlot(LocalCluster cluster) {
         cluster.succeed(
                 "clusterctl", "--timeout=60", "settings", "set", "--add-slot", "changes:postgres:test_decoding");
         cluster.awaitThat(
-                "both standbys have a copy to start with",
+                "both standbys have a copy of the slot pending restart",
                 LocalCluster.STANDS,
                 () -> pendingRestarts(cluster).equals(List.of("missing copied", "missing copied")));
     }
@@ -119,21 +120,24 @@ class SettingsIT {
                 .matches("(?s).*\nchanges [0-9]+\n");
     }
 
-    /** PostgreSQL pauses the replay of standbys that have less than their primary: nobody could take over, were they not started again. */
+    /**
+     * Raises max_connections and restarts the primary first. PostgreSQL pauses replay on standbys that have a lower
+     * value than their primary, so no standby could take over unless the agents restart them.
+     */
     private static void restartPrimaryFirstWithMore(LocalCluster cluster) {
         cluster.succeed("clusterctl", "--timeout=60", "settings", "set", "max_connections=140");
         String primary = cluster.status().primary().orElseThrow();
         cluster.succeed("clusterctl", "restart", primary, "--in-place", "--yes");
         for (String node : cluster.names()) {
             cluster.awaitThat(
-                    node + " has been started again by itself",
+                    node + " has been restarted automatically",
                     LocalCluster.STANDS,
                     () -> "140".equals(value(cluster, node, "max_connections")));
         }
         cluster.awaitWhole(LocalCluster.STANDS);
     }
 
-    /** Returns the next primary. */
+    /** Crashes the primary's host and returns the new primary. */
     private static String failOver(LocalCluster cluster) {
         Incident incident = Incident.in(cluster, new FigureTable());
         cluster.crash(incident.primary(), "host");
@@ -155,7 +159,7 @@ class SettingsIT {
         assertThat(run.exitCode()).isEqualTo(2);
     }
 
-    /** For each server and parameter: what runs, and what will. */
+    /** Returns the running and the configured value for each server and parameter that is pending restart. */
     private static List<String> pendingRestarts(LocalCluster cluster) {
         JsonNode shown =
                 cluster.run("clusterctl", "-o", "json", "settings", "show").json();
@@ -173,7 +177,10 @@ class SettingsIT {
                 () -> value.equals(value(cluster, node, parameter)));
     }
 
-    /** As a client with a wrong password sees it, whom only the line that was set lets in; or why it does not. */
+    /**
+     * Returns the value of a parameter, or the connection error. It connects with a wrong password, which only the
+     * added pg_hba.conf rule accepts.
+     */
     private static String value(LocalCluster cluster, String node, String parameter) {
         return answer(cluster, node, "SELECT current_setting('" + parameter + "')");
     }

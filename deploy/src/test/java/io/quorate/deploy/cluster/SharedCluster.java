@@ -17,14 +17,15 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
- * Three nodes for every class that asks for them: to found a cluster takes longer than to break one. A test that takes an {@link Incident}
- * begins when the cluster stands, whatever the one before has done to it. After the last test of the run the cluster is removed, and what
- * was measured is printed. A class that needs other nodes registers an extension that is {@link #ofThisClass its own}.
+ * A JUnit extension that shares one three-node cluster between test classes, because creating a cluster takes longer
+ * than most tests. A test with an {@link Incident} parameter starts once the cluster is healthy, whatever the previous
+ * test did to it. After the last test the cluster is removed and the measurements are printed. A class that needs
+ * different nodes registers {@link #ofThisClass its own} extension.
  */
 final class SharedCluster implements AfterEachCallback, AfterAllCallback, ParameterResolver, InvocationInterceptor {
     private final Optional<ClusterShape> own;
 
-    /** For {@code ExtendWith}. */
+    /** Creates the extension for use with {@code ExtendWith}. */
     SharedCluster() {
         this(Optional.empty());
     }
@@ -33,12 +34,18 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
         this.own = own;
     }
 
-    /** For a static field with {@code RegisterExtension}: the cluster ends with the class. */
+    /**
+     * Creates an extension for a static field with {@code RegisterExtension}. Its cluster is removed after the class
+     * has run.
+     */
     static SharedCluster ofThisClass(ClusterShape shape) {
         return new SharedCluster(Optional.of(shape));
     }
 
-    /** After a failure the cluster is shown as it is, then mended, so that one broken test is one broken test. */
+    /**
+     * Prints the state of the cluster after a failure and then repairs it, so that one failure does not cause later
+     * tests to fail.
+     */
     @Override
     public void afterEach(ExtensionContext context) {
         context.getExecutionException().ifPresent(failure -> {
@@ -48,7 +55,7 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
         });
     }
 
-    /** A round of {@link Rounds} that has passed is noted. */
+    /** Records each round of {@link Rounds} that passes. */
     @Override
     public void interceptTestTemplateMethod(
             Invocation<@Nullable Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
@@ -74,7 +81,10 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
         return Incident.in(running.cluster(), running.figures);
     }
 
-    /** The other one ends with the run, by its store. */
+    /**
+     * Removes a cluster that belongs to one class. The shared cluster is closed by the JUnit store at the end of the
+     * run.
+     */
     @Override
     public void afterAll(ExtensionContext context) throws IOException {
         if (own.isPresent()) {
@@ -93,7 +103,7 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
         return context.getStore(StoreScope.LAUNCHER_SESSION, Namespace.create(SharedCluster.class));
     }
 
-    /** What the store closes when the run ends. */
+    /** A running cluster, which the JUnit store closes at the end of the run. */
     private static final class Running implements AutoCloseable {
         private final Optional<ClusterShape> own;
         private final FigureTable figures = new FigureTable();
@@ -117,11 +127,11 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
                         Duration.ofNanos(System.nanoTime() - start).toMillis());
                 return started;
             } catch (IOException e) {
-                throw new AssertionError("cannot make a directory for a cluster", e);
+                throw new AssertionError("could not create a directory for a cluster", e);
             }
         }
 
-        /** A class that wanted a copy for itself has ended the one before. */
+        /** Returns the cluster. Starts a new one if a class that needed its own copy has stopped the previous one. */
         private LocalCluster cluster() {
             if (cluster.hasEnded()) {
                 cluster = start();

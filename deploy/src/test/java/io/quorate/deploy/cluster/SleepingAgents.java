@@ -10,18 +10,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A cluster that is paused, with every agent and guard stopped: its servers go on as they are, with what commits wait for, and nothing of
- * Quorate runs beside them. Closing it wakes everything up, as warm as it was, and resumes.
+ * A paused cluster in which every agent and guard is stopped with SIGSTOP. The servers keep running with their
+ * synchronous replication settings, and no Quorate process runs beside them. Closing this object continues the
+ * processes, still warmed up, and resumes the cluster.
  */
 record SleepingAgents(LocalCluster cluster) implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** @param primary whose guard must have been told of the pause before its agent is stopped */
+    /**
+     * Pauses the cluster and stops its agents and guards.
+     *
+     * @param primary the node whose guard must know about the pause before its agent is stopped
+     */
     static SleepingAgents of(LocalCluster cluster, String primary) {
         cluster.succeed("clusterctl", "pause");
         cluster.awaitThat(
                 "the guard of " + primary + " knows of the pause", PATIENCE, () -> isPaused(cluster, primary));
-        // Agents first: a living one would replace a guard that stands still.
+        // Stop the agents first, because a running agent would replace a stopped guard.
         cluster.names().forEach(name -> cluster.succeed("freeze", name, "agent"));
         SleepingAgents sleeping = new SleepingAgents(cluster);
         sleeping.signalGuards("-STOP");

@@ -9,14 +9,17 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Standbys are killed, frozen and brought back, each by draws and on a thread of its own. A trouble that is not possible, for what it is
- * meant for is not there, is none.
+ * Kills, freezes and restores standbys at random, with one thread per standby. A fault whose target process does not
+ * exist is skipped.
  */
 final class StandbyTroubles implements AutoCloseable {
     private static final int TROUBLES = 2;
     private static final Duration LONGEST_PEACE = Duration.ofSeconds(3);
 
-    /** One that is gone leaves the list after 2 s, one that is frozen after 5 s: some are back before, some are not. */
+    /**
+     * The longest fault. A dead standby is removed from the synchronous standbys after 2 s and a frozen one after 5 s,
+     * so some faults end before the removal and some after it.
+     */
     private static final Duration LONGEST_TROUBLE = Duration.ofSeconds(8);
 
     private static final Duration END = Duration.ofMinutes(2);
@@ -51,7 +54,7 @@ final class StandbyTroubles implements AutoCloseable {
         return troubles;
     }
 
-    /** Everybody has had all that was drawn. Not all are well again. */
+    /** Waits until all faults have been injected. Some nodes may still be down afterwards. */
     void awaitEnd() {
         for (Thread thread : threads) {
             try {
@@ -60,17 +63,17 @@ final class StandbyTroubles implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
             if (thread.isAlive()) {
-                throw new AssertionError(thread.getName() + " still go on: " + told + "\n" + cluster.describe());
+                throw new AssertionError(thread.getName() + " is still running: " + told + "\n" + cluster.describe());
             }
         }
     }
 
-    /** What is frozen goes on, what is down is started. */
+    /** Continues frozen processes and starts nodes that are down. */
     void heal() {
         cluster.mend();
     }
 
-    /** What was done, with milliseconds since the beginning. */
+    /** Returns the actions that were performed, each with the milliseconds since the start. */
     List<String> told() {
         return List.copyOf(told);
     }
@@ -84,7 +87,7 @@ final class StandbyTroubles implements AutoCloseable {
             boolean isLast = i == TROUBLES - 1;
             tell(node, trouble.toString(), make(node, trouble));
             pause(length);
-            // Some are left as they are for whoever has to take over.
+            // Sometimes leave the last fault in place, so that the failover has to cope with it.
             if (!isLast || draws.nextBoolean()) {
                 tell(node, "end of " + trouble, undo(node, trouble));
             }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Whole nodes are stopped one after another, the first one while an application writes; then all start again. */
+/** Stops all nodes one after another, the first while an application writes, and then starts them again. */
 @ExtendWith(SharedCluster.class)
 @Tag("slow")
 class StopNodeIT {
@@ -31,7 +31,7 @@ class StopNodeIT {
         assertThat(stop(cluster, standby))
                 .contains("PostgreSQL runs without an agent: stopping it")
                 .contains("PostgreSQL has stopped");
-        // Without a majority its server may have been ended for its lease already.
+        // Without a quorum, the server may already have been killed because its lease expired.
         assertThat(stop(cluster, next)).contains("the guards have ended");
         assertThat(stop(cluster, next)).contains("nothing of " + next + " runs");
 
@@ -42,7 +42,7 @@ class StopNodeIT {
                 .contains("switchover from " + primary + " to " + next + " by quorate-agent stop");
     }
 
-    /** Returns what the command has said. */
+    /** Stops a node and returns the output of the command. */
     private static String stop(LocalCluster cluster, String node) {
         long start = System.nanoTime();
         ProgramRun run = cluster.stop(node);

@@ -32,8 +32,8 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
 /**
- * Somebody who reaches the ports of a node and does not belong to its cluster, with the ordinary clients. It believes whatever the other side
- * shows, and says what it got.
+ * A client that can reach a node's ports but does not belong to its cluster. It uses standard client programs, trusts
+ * any server certificate, and returns a description of each response.
  */
 final class Stranger {
     private static final String HOST = "127.0.0.1";
@@ -54,7 +54,7 @@ final class Stranger {
         return new Stranger(Optional.empty());
     }
 
-    /** With the valid certificate of a node of another cluster, which has the same name. */
+    /** Creates a client with a valid node certificate from another cluster of the same name. */
     static Stranger ofAnotherCluster(String cluster, Path directory) throws Exception {
         Path secrets = Files.createDirectory(directory.resolve("secrets"));
         Authority.make(secrets);
@@ -63,7 +63,7 @@ final class Stranger {
         return new Stranger(Optional.of(new Shown(identity, NodeIdentity.fileIn(tls))));
     }
 
-    /** The code and the kind of what curl got. */
+    /** Returns the HTTP status code and content type that curl received. */
     String curl(String url, String... options) {
         List<String> command = new ArrayList<>(
                 List.of("curl", "--silent", "--insecure", "--max-time", String.valueOf(PATIENCE.toSeconds())));
@@ -71,11 +71,11 @@ final class Stranger {
         command.addAll(List.of(options));
         command.addAll(List.of("--output", "/dev/null", "--write-out", "%{http_code} %{content_type}", url));
         ProgramRun run = ProgramRun.of(Map.of(), PATIENCE.multipliedBy(2), command);
-        assertThat(run.exitCode()).as("curl had to give up: " + url).isNotEqualTo(CURL_TIMED_OUT);
+        assertThat(run.exitCode()).as("curl timed out: " + url).isNotEqualTo(CURL_TIMED_OUT);
         return run.stdout().startsWith("000") ? NOTHING : run.stdout();
     }
 
-    /** What psql complained of. */
+    /** Returns the error that psql reported, or its output if it succeeded. */
     String psql(int port, String role, String mode) {
         String parameters = "host=" + HOST + " port=" + port + " user=" + role + " dbname=postgres sslmode=" + mode
                 + shown.map(own -> " sslcert=" + own.file() + " sslkey=" + own.file())
@@ -89,7 +89,7 @@ final class Stranger {
                 : run.stderr().lines().findFirst().orElse(NOTHING).replaceFirst(".*port [0-9]+ failed: ", "");
     }
 
-    /** How a call by TLS ended. */
+    /** Makes a gRPC call over TLS and returns its outcome. */
     String grpc(int port, String method) {
         SslContextBuilder context = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
                 .trustManager(InsecureTrustManagerFactory.INSTANCE);
@@ -101,12 +101,12 @@ final class Stranger {
         }
     }
 
-    /** The same without TLS. */
+    /** Makes a gRPC call without TLS and returns its outcome. */
     String grpcInPlaintext(int port, String method) {
         return call(NettyChannelBuilder.forAddress(HOST, port).usePlaintext(), method);
     }
 
-    /** With an empty request, and for as many answers as come. */
+    /** Calls a method with an empty request, as a server-streaming call. */
     private static String call(NettyChannelBuilder builder, String method) {
         ManagedChannel channel = builder.proxyDetector(target -> null).build();
         MethodDescriptor<byte[], byte[]> descriptor = MethodDescriptor.newBuilder(BYTES, BYTES)

@@ -27,18 +27,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a node tells whoever merely reaches its ports: health checks and metrics, with the documents that belong to them, where they are switched
- * on, and nothing else. The table for users is in {@code docs/security.md}.
+ * Checks what a node exposes to unauthenticated clients: only health checks, metrics and the related documents, where
+ * these are enabled. {@code docs/security.md} has the table for users.
  */
 @ExtendWith(SharedCluster.class)
 class StrangerIT {
     private static final String NODE = "n1";
     private static final String CLUSTER = "local";
-    /** The default of lease.duration, as in the files that {@code up} writes. */
+    /** The default of {@code lease.duration}, which the files written by {@code up} use. */
     private static final Duration LEASE = Duration.ofSeconds(6);
 
     private static final int CROWD = 200;
-    /** Silence, half a record of TLS, HTTP/1, and a record as long as none may be. */
+    /** No data, an incomplete TLS record, an HTTP/1 request, and a TLS record that exceeds the maximum length. */
     private static final List<byte[]> NOISE = List.of(
             new byte[0],
             new byte[] {0x16, 3, 1, 2, 0, 1},
@@ -50,7 +50,10 @@ class StrangerIT {
 
     private static final String STATUS = ClusterServiceGrpc.getGetStatusMethod().getFullMethodName();
 
-    /** Two where it makes a difference whether one shows nothing, or the certificate of another cluster. */
+    /**
+     * The expected responses. A request has two if they differ between a client without a certificate and a client with
+     * the certificate of another cluster.
+     */
     private static final String ANSWERS = """
                 raft: curl http://
                   nothing
@@ -123,7 +126,7 @@ class StrangerIT {
         assertThat(table).isEqualTo(ANSWERS);
     }
 
-    /** Also what changes the cluster, and what only agents ask each other. */
+    /** Covers all methods, including those that change the cluster and those that only agents call. */
     @Test
     void no_method_of_the_agents_answers_a_stranger(Incident incident) {
         int port = incident.cluster().apiPort(NODE);
@@ -152,9 +155,9 @@ class StrangerIT {
                     socket.getOutputStream().write(NOISE.get(i % NOISE.size()));
                 }
             }
-            // One missed renewal does no harm; a lease without any does.
+            // A single missed renewal is harmless, so wait for a whole lease duration.
             incident.awaitMoment(LEASE.plusSeconds(1));
-            incident.awaitRows("rows beside the crowd", load);
+            incident.awaitRows("rows while the connections are open", load);
             assertThat(load.sessions()).as(load.lastFailure()).isEqualTo(1);
         } finally {
             for (Socket socket : crowd) {
@@ -187,7 +190,7 @@ class StrangerIT {
         }
     }
 
-    /** The lines of the private key, which comes first; or of all that is not PEM. */
+    /** Returns the lines of the private key, which comes first in the file, or all lines if the file is not PEM. */
     private static List<String> secretsIn(Path file) throws IOException {
         String text = Files.readString(file);
         int key = text.indexOf(KEY);

@@ -10,11 +10,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was seen from one primary to the next, by looking at both all the time.
+ * The timing of a change of primary, observed by polling the old primary and the other servers continuously.
  *
- * @param successor whose server was writable first; null if none was
- * @param untilGone when no process of the old primary's PostgreSQL was left; null if that was not seen before the next was writable
- * @param untilWritable when another server answered that it is not in recovery; null if none did
+ * @param successor the node whose server became writable first, or null if none did
+ * @param untilGone the time until no PostgreSQL process of the old primary was left, or null if that was not observed
+ *     before the successor became writable
+ * @param untilWritable the time until another server responded that it is not in recovery, or null if none did
  */
 record Succession(
         @Nullable String successor,
@@ -22,7 +23,7 @@ record Succession(
         @Nullable Duration untilWritable) {
     private static final long PAUSE_NANOS = Duration.ofMillis(10).toNanos();
 
-    /** Watches from now on until another server than this node's is writable. */
+    /** Polls until a server other than the old primary's is writable. */
     static Succession watch(LocalCluster cluster, String old, Duration deadline) {
         NodeProcesses processes = cluster.processes(old);
         Map<String, ServerProbe> others = new TreeMap<>();
@@ -31,7 +32,7 @@ record Succession(
             long start = System.nanoTime();
             Duration gone = null;
             while (System.nanoTime() - start < deadline.toNanos()) {
-                // In this order: what is gone now was gone before the answer of the others.
+                // Check the old primary first, so that it is known to have exited before another server's response.
                 if (gone == null && processes.postgres().isEmpty()) {
                     gone = Duration.ofNanos(System.nanoTime() - start);
                 }
@@ -50,7 +51,7 @@ record Succession(
 
     void assertOneAfterTheOther() {
         assertThat(untilWritable).as("another server is writable").isNotNull();
-        assertThat(untilGone).as("PostgreSQL of the old primary is gone before").isNotNull();
+        assertThat(untilGone).as("PostgreSQL on the old primary exited first").isNotNull();
     }
 
     String successorName() {

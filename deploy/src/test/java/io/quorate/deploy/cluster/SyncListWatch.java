@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Sees which standbys the commits of one server wait for, every few milliseconds, on a thread of its own. */
+/** Polls {@code synchronous_standby_names} on one server every few milliseconds, on its own thread. */
 final class SyncListWatch implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(3);
     private static final Duration END = Duration.ofSeconds(30);
@@ -27,7 +27,7 @@ final class SyncListWatch implements AutoCloseable {
         return watch;
     }
 
-    /** Returns true when the list has been changed so often, false when this time has passed first. */
+    /** Waits until the list has changed the given number of times. Returns false on timeout. */
     synchronized boolean awaitChanges(int count, Duration limit) {
         long until = System.nanoTime() + limit.toNanos();
         long left = limit.toNanos();
@@ -43,12 +43,12 @@ final class SyncListWatch implements AutoCloseable {
         return seen.size() - 1 >= count;
     }
 
-    /** Every list, without repetitions in a row. */
+    /** Returns all observed values, without consecutive duplicates. */
     synchronized List<String> seen() {
         return List.copyOf(seen);
     }
 
-    /** The last one; empty before the first. */
+    /** Returns the latest value, or an empty string if there is none yet. */
     synchronized String current() {
         return seen.isEmpty() ? "" : seen.get(seen.size() - 1);
     }
@@ -62,7 +62,7 @@ final class SyncListWatch implements AutoCloseable {
         }
     }
 
-    /** Nothing without an answer. */
+    /** Returns the current value, or null if the server does not respond. */
     private static @Nullable String list(ServerProbe probe) {
         try {
             return probe.value("SHOW synchronous_standby_names");

@@ -12,8 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
- * The standbys that count change all the time, and the primary is killed meanwhile: standbys leave the list after 2 s and return to it,
- * the primary goes alone and comes back. What a round does is drawn by its number, or by {@code -Dseed=}, which it prints.
+ * Kills the primary while the set of synchronous standbys keeps changing: standbys are removed after 2 s and added
+ * again, and the primary runs with and without standbys. Each round is seeded by its number or by {@code -Dseed=}, and
+ * prints its seed.
  */
 @Tag("endurance")
 @Tag("slow")
@@ -23,10 +24,10 @@ class SyncRaceIT {
     private static final List<String> PARTS = List.of("postgres", "agent", "host");
     private static final int CLIENTS = 2;
 
-    /** Within it lie most changes that the troubles of the standbys lead to. */
+    /** The period in which most of the changes caused by the standby faults occur. */
     private static final Duration RACE = Duration.ofSeconds(12);
 
-    /** A change takes some tens of milliseconds, a script that kills as long. */
+    /** A change takes some tens of milliseconds, and so does the script that kills the primary. */
     private static final Duration RIGHT_AFTER = Duration.ofMillis(150);
 
     private static final Duration LONGEST_ABSENCE = Duration.ofSeconds(8);
@@ -53,7 +54,7 @@ class SyncRaceIT {
             incident.awaitMoment(Rounds.draw(draws, Duration.ZERO, LONGEST_ABSENCE));
             troubles.heal();
             cluster.awaitWhole(LocalCluster.STANDS);
-            incident.awaitRows("rows after everything, seed " + seed, load);
+            incident.awaitRows("rows after the recovery, seed " + seed, load);
             String text = "sync race, seed " + seed + " (" + part + " " + moment + ", list '" + listThen + "')";
             List<InsertLoad> all = others.with(load);
             all.addAll(old.all());
@@ -62,7 +63,10 @@ class SyncRaceIT {
         }
     }
 
-    /** In the midst of a change as it is seen, or at any moment. */
+    /**
+     * Waits either until shortly after an observed change of the list or until a random moment, and returns a
+     * description of that moment.
+     */
     private static String awaitMoment(SyncListWatch list, Random draws) {
         boolean isOnSight = draws.nextInt(3) > 0;
         int change = 1 + draws.nextInt(3);

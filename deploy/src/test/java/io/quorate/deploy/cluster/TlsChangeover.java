@@ -9,11 +9,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Takes a cluster whose agents speak plaintext over to TLS, as an operator does: an authority, and each agent restarted twice. */
+/** Migrates a cluster from plaintext to TLS as an operator does: creates a CA and restarts each agent twice. */
 final class TlsChangeover {
     private static final Duration AGENT = Duration.ofSeconds(60);
 
-    /** What status says of an agent that has to be restarted. The two differ: what an agent has said last is told for some seconds after its end. */
+    /**
+     * The problem texts that ask for an agent restart. The two differ because the last report of an agent is still
+     * shown for a few seconds after it exits.
+     */
     static final String HAS_AUTHORITY = "has an authority by now: restart it";
 
     static final String ALL_TAKE_TLS = "all of them take TLS by now: restart it";
@@ -24,7 +27,11 @@ final class TlsChangeover {
         this.cluster = cluster;
     }
 
-    /** @param nodes the primary last: its agent has to be back before its lease ends */
+    /**
+     * Runs the whole migration.
+     *
+     * @param nodes the nodes with the primary last. Its agent must be back before its lease expires.
+     */
     void run(List<String> nodes) throws IOException {
         makeAuthority();
         for (String node : nodes) {
@@ -64,7 +71,7 @@ final class TlsChangeover {
         awaitBack(node, log);
     }
 
-    /** Its supervisor starts it again. */
+    /** Kills the agent, which its supervisor then restarts. */
     void killAgent(String node) {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.succeed("crash", node, "agent", "--restart");
@@ -76,12 +83,12 @@ final class TlsChangeover {
         cluster.awaitWhole(AGENT);
     }
 
-    /** Until these nodes take nobody without TLS, and nothing is left to do. */
+    /** Waits until these nodes accept only TLS connections and no restart is pending. */
     void awaitOver(List<String> nodes) {
         for (String node : nodes) {
             Path file = cluster.node(node).resolve("state/speaks-tls");
             cluster.awaitThat(
-                    node + " takes nobody without TLS",
+                    node + " accepts only TLS connections",
                     AGENT,
                     () -> Files.exists(file)
                             && Files.readString(file).equals("done\n")

@@ -14,10 +14,10 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A cluster from before there was TLS gets it while clients write. */
+/** Tests enabling TLS on a cluster that predates TLS support, while clients write. */
 @Tag("slow")
 class TlsChangeoverIT {
-    /** On a busy machine an agent takes longer to come back. */
+    /** The lease is longer because an agent takes longer to restart on a busy machine. */
     private static final Map<String, String> LEASE = Map.of("QUORATE_LEASE_DURATION", "20s");
 
     @Test
@@ -37,7 +37,7 @@ class TlsChangeoverIT {
                 assertThat(load.sessions())
                         .as("sessions of the client: " + load.lastFailure())
                         .isEqualTo(1);
-                change.report("agents gone over to TLS", load, Duration.ZERO);
+                change.report("agents migrated to TLS", load, Duration.ZERO);
             }
             assertThat(cluster.status().epoch()).isEqualTo(change.before().epoch());
             ProgramRun refused = askWithoutTls(cluster);
@@ -46,7 +46,10 @@ class TlsChangeoverIT {
         }
     }
 
-    /** A standby's and the primary's, in each phase. The third agent is restarted when status asks for it, and only then. */
+    /**
+     * Kills the agents of a standby and of the primary in each phase. The third agent is restarted only when the status
+     * asks for it.
+     */
     @Test
     void agents_that_are_killed_in_any_phase_lose_no_row_and_the_change_goes_on() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, LEASE)) {
@@ -67,12 +70,12 @@ class TlsChangeoverIT {
                 cluster.names().forEach(node -> changeover.awaitProblem(node, TlsChangeover.HAS_AUTHORITY));
                 kill.accept("all speak plaintext");
                 changeover.awaitProblem(third, TlsChangeover.HAS_AUTHORITY);
-                kill.accept("some take TLS");
+                kill.accept("some accept TLS");
                 changeover.awaitProblem(third, TlsChangeover.HAS_AUTHORITY);
                 changeover.restartAgent(third);
 
                 cluster.names().forEach(node -> changeover.awaitProblem(node, TlsChangeover.ALL_TAKE_TLS));
-                kill.accept("all take TLS");
+                kill.accept("all accept TLS");
                 changeover.awaitProblem(third, TlsChangeover.ALL_TAKE_TLS);
                 kill.accept("some dial TLS");
                 changeover.awaitProblem(third, TlsChangeover.ALL_TAKE_TLS);
@@ -80,16 +83,16 @@ class TlsChangeoverIT {
 
                 kill.accept("all dial TLS");
                 changeover.awaitOver(cluster.names());
-                kill.accept("nobody is taken without TLS");
+                kill.accept("plaintext is refused");
 
                 watch.assertOneAfterTheOther();
-                change.report("agents killed on their way to TLS", load, Duration.ZERO);
+                change.report("agents killed during the migration to TLS", load, Duration.ZERO);
             }
             assertThat(askWithoutTls(cluster).stderr()).contains("takes calls by TLS only");
         }
     }
 
-    /** As it was founded by agents that knew none. */
+    /** Removes all TLS state, as if agents without TLS support had created the cluster. */
     private static void forgetTls(LocalCluster cluster) throws IOException {
         cluster.succeed("down");
         for (String name : List.of("authority.pem", "authority.key")) {

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The archive, unpacked once in a run into a folder of its own in which the servers' user can run it: what the first cluster records of the
- * classes serves all others.
+ * The distribution archive, unpacked once per test run into a directory from which the server user can run it. The
+ * class data archive that the first cluster records is reused by all others.
  */
 final class UnpackedPrograms {
     private static final Duration UNPACKING = Duration.ofSeconds(90);
@@ -55,12 +55,15 @@ final class UnpackedPrograms {
         return unpacked;
     }
 
-    /** The folder {@code bin} and its neighbours. */
+    /** Returns the directory that contains {@code bin}. */
     Path programs() {
         return programs;
     }
 
-    /** With passwords, and without a file. The caller {@link LocalCluster#remove removes} its directory. */
+    /**
+     * Creates an agent home with passwords but no configuration file. The caller must
+     * {@link LocalCluster#remove remove} its directory.
+     */
     AgentHome home(int portBase) throws IOException {
         AgentHome home = new AgentHome(ServerAccount.newDirectory(folder), portBase);
         ProgramRun run = run(
@@ -74,7 +77,10 @@ final class UnpackedPrograms {
         return home;
     }
 
-    /** Runs as the servers' user, with nothing in the environment but a JDK and this home, and no place for records in the background. */
+    /**
+     * Runs a program as the server user. Its environment has only a JDK and this home, and no cache directory for
+     * writing class data archives in the background.
+     */
     ProgramRun run(AgentHome home, Duration deadline, String program, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of(programs.resolve("bin").resolve(program).toString()));

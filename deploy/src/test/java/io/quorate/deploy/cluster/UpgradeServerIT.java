@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster goes on in another major release of PostgreSQL, with real servers of both. */
+/** Tests a major version upgrade of a cluster with real servers of both PostgreSQL versions. */
 @Tag("slow")
 class UpgradeServerIT {
     private static final String LATER = "18";
@@ -25,7 +25,7 @@ class UpgradeServerIT {
     private static final Duration FETCH = Duration.ofMinutes(5);
     private static final Duration CLONES = Duration.ofMinutes(2);
 
-    /** Those of the nodes have what each release needs. */
+    /** Excludes Quorate's own roles, whose settings depend on the major version. */
     private static final String ROLES =
             "SELECT string_agg(concat_ws(' ', rolname, rolpassword, setconfig), ', ' ORDER BY rolname) FROM pg_authid r"
                     + " LEFT JOIN pg_db_role_setting ON setrole = r.oid WHERE rolname !~ '^(pg_|quorate)'";
@@ -115,7 +115,10 @@ class UpgradeServerIT {
         cluster.awaitThat("the client writes", LocalCluster.STANDS, () -> load.count() > before + 50);
     }
 
-    /** Both releases, in directories that differ by their number only, as packages put them. */
+    /**
+     * Installs both major versions in directories that differ only by the version number, as packages do, and returns
+     * the directory of the old one.
+     */
     private String binaries() throws IOException {
         Path present = LocalCluster.postgresPrograms();
         ProgramRun fetched = ProgramRun.of(

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Waits for something in a cluster. */
+/** Waits for conditions in a cluster. */
 final class Waiting {
     static final Duration POLL = Duration.ofMillis(200);
 
@@ -15,7 +15,7 @@ final class Waiting {
 
     private Waiting() {}
 
-    /** Waits until this holds, and shows the cluster if it does not. */
+    /** Waits until the condition holds, and otherwise fails with the description of the cluster. */
     static void until(String what, Duration deadline, Callable<Boolean> condition, Supplier<String> description) {
         AtomicLong lastLook = new AtomicLong();
         try {
@@ -35,7 +35,10 @@ final class Waiting {
         }
     }
 
-    /** A look that starts a program takes the processors from what is waited for: such looks get a third of the time. */
+    /**
+     * Returns the pause after a poll. A poll that starts a program takes CPU time from the awaited work, so such polls
+     * get a third of the time.
+     */
     private static Duration pauseAfter(Duration look) {
         return Duration.ofNanos(Math.max(POLL.toNanos(), Math.min(2 * look.toNanos(), LONGEST_PAUSE.toNanos())));
     }

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Two nodes with data and a witness: whatever one of the three is lost, the other two go on, and no single one ever does. */
+/**
+ * Tests two data nodes and a witness. If any one of the three is lost, the other two continue, and a single node never
+ * does.
+ */
 class WitnessIT {
     @RegisterExtension
     static final SharedCluster CLUSTER = SharedCluster.ofThisClass(ClusterShape.TWO_AND_A_WITNESS);
@@ -17,11 +20,14 @@ class WitnessIT {
     private static final String WITNESS =
             ClusterShape.TWO_AND_A_WITNESS.witness().orElseThrow();
 
-    /** As in FailoverIT: the lease of 6 s, and what a busy machine needs besides. */
+    /** As in FailoverIT, this is the lease of 6 s plus a margin for a busy machine. */
     private static final Duration AFTER_EXPIRY = Duration.ofSeconds(6).plusSeconds(15);
-    /** Until a primary goes on without its standby: a record of the log, no expiry. */
+    /** The time until a primary continues without its standby. This needs a Raft log entry, not a lease expiry. */
     private static final Duration UNTIL_ALONE = Duration.ofSeconds(10);
-    /** Beyond the lease, an election and the choice: who is not primary by then had no right to be. */
+    /**
+     * Longer than the lease, a Raft election and the choice of a candidate together. A node that is not primary by then
+     * was not eligible.
+     */
     private static final Duration NOBODY = Duration.ofSeconds(10);
 
     @Test
@@ -64,7 +70,7 @@ class WitnessIT {
         try (InsertLoad load = incident.load()) {
             cluster.crash(WITNESS, "host");
             ClusterStatus degraded = cluster.await(
-                    "the others, one of which coordinates, miss the witness",
+                    "the other nodes have a coordinator and report the witness as unreachable",
                     Incident.WRITABLE,
                     now -> now.isQuorum() && now.state(WITNESS).equals("unreachable"));
             assertThat(degraded.problemsOf(WITNESS)).anyMatch(problem -> problem.startsWith("has not reported"));
@@ -73,7 +79,7 @@ class WitnessIT {
             cluster.start(WITNESS);
             cluster.awaitWhole(Incident.STREAMS);
 
-            // Recorded by a majority, and of the three only these two are left: the witness has voted.
+            // This change needs a majority, and only two of the three nodes are left, so the witness has voted.
             cluster.crash(standby(incident), "host");
             awaitAlone(cluster);
             incident.awaitRows("rows of the primary alone", load);
@@ -138,17 +144,18 @@ class WitnessIT {
             cluster.await("two of three, and no primary", Incident.WRITABLE, WitnessIT::hasQuorumAndNoPrimary);
             assertThat(cluster.isWithin(
                             NOBODY, now -> now.epoch() > incident.before().epoch()))
-                    .as("somebody becomes primary without the acknowledged rows")
+                    .as("a node becomes primary without the acknowledged rows")
                     .isFalse();
             cluster.start(incident.primary());
-            incident.awaitRows("rows of who holds everything", load);
+            incident.awaitRows("rows of the node that has all the data", load);
             report(incident, "primary lost alone, its standby back first", load, Duration.ZERO);
         }
     }
 
     /**
-     * Who coordinates in the place of the wanted one is ended. Should the primary win the election, it hands the leadership to the witness when
-     * all are back; for a standby to have it, the primary becomes one.
+     * Makes the witness or the standby the coordinator by killing the agent that coordinates instead. If the primary
+     * wins the election, it transfers leadership to the witness once all nodes are back. For a standby to coordinate, a
+     * switchover makes that primary a standby.
      */
     private static Incident coordinatedBy(Incident incident, boolean isWitness) {
         LocalCluster cluster = incident.cluster();

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Asks every server all the time whether it is writable, and in which epoch. Each has a thread of its own, for one that is frozen holds up
- * whoever asks it.
+ * Continuously polls every server for whether it is writable, and in which epoch. Each server has its own thread,
+ * because a frozen server blocks its caller.
  */
 final class WritableWatch implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(10);
@@ -30,7 +30,7 @@ final class WritableWatch implements AutoCloseable {
         return on(cluster.shape.dataNames().stream().map(cluster::probe).toList());
     }
 
-    /** Closes the probes. */
+    /** Starts polling with the given probes, and closes them when the watch is closed. */
     static WritableWatch on(List<ServerProbe> probes) {
         WritableWatch watch = new WritableWatch(probes);
         watch.threads.forEach(Thread::start);
@@ -47,24 +47,24 @@ final class WritableWatch implements AutoCloseable {
         }
     }
 
-    /** How many answers of writable servers there have been. */
+    /** Returns the number of answers from writable servers so far. */
     int count() {
         return writable.size();
     }
 
-    /** What writable servers have answered, in no order between them. */
+    /** Returns the answers of writable servers, in no particular order across servers. */
     List<Answer> answers() {
         synchronized (writable) {
             return List.copyOf(writable);
         }
     }
 
-    /** Ends it: no server was writable once one of a later epoch had been. */
+    /** Stops polling and asserts that no server was writable after a server of a later epoch had been. */
     void assertOneAfterTheOther() {
         close();
         assertThat(writable).as("answers of writable servers").isNotEmpty();
         assertThat(EpochOrder.begunTooLate(List.copyOf(writable)))
-                .as("writable in an epoch that was over")
+                .as("writable in a superseded epoch")
                 .isEmpty();
     }
 

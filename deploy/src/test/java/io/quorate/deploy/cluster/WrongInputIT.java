@@ -17,7 +17,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the packaged programs answer to what a person got wrong: the name of the thing, what is allowed, and an exit code. */
+/**
+ * Tests how the packaged programs respond to user errors: with the name of the invalid item, the expected value and an
+ * exit code.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WrongInputIT {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -117,7 +120,7 @@ class WrongInputIT {
                 new ArrayList<>(List.of("check", "--config", home.file().toString()));
         arguments.addAll(List.of(options));
         ProgramRun run = run("quorate-agent", arguments.toArray(String[]::new));
-        // With a file that is right, what is in force is the result, whatever the machine lacks.
+        // For a valid file, the command prints the effective configuration even if the machine check fails.
         return run.exitCode() == PRECONDITION ? new ProgramRun(PRECONDITION, "", run.stderr()) : run;
     }
 

@@ -1,8 +1,10 @@
 /**
- * Whole clusters on this machine: packaged agents with real PostgreSQL, made by the scripts of {@code deploy/local} on free ports in a
- * temporary directory, and broken in the ways that the design promises to survive. {@link io.quorate.deploy.cluster.SharedCluster} makes
- * one for all classes of a JVM; every test leaves it to the next one, which waits until it stands. What is asked after every fault
- * stands in {@code Incident.report}. Start reading at {@code FailoverIT}.
+ * Tests whole clusters on this machine. The scripts in {@code deploy/local} start packaged agents with real PostgreSQL
+ * on free ports in a temporary directory, and the tests inject the faults that the design promises to survive.
+ *
+ * <p>{@link io.quorate.deploy.cluster.SharedCluster} creates one cluster for all classes of a JVM. Each test passes it
+ * on to the next, which waits until it is healthy. The checks that run after every fault are in
+ * {@code Incident.report}. Start reading at {@code FailoverIT}.
  */
 @NullMarked
 package io.quorate.deploy.cluster;

@@ -25,7 +25,10 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Debian's Chromium without a screen, driven by its chromedriver (W3C WebDriver). It resolves no name, so it reaches this machine only. */
+/**
+ * Debian's Chromium in headless mode, controlled through chromedriver (W3C WebDriver). It resolves no host names, so it
+ * can reach only this machine.
+ */
 public final class Browser implements AutoCloseable {
     private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
     private static final Path PICTURES = Path.of(System.getProperty("basedir", ""), "target", "page-pictures");
@@ -33,7 +36,7 @@ public final class Browser implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> OPTIONS = List.of(
             "--headless",
-            // Root has no sandbox, and it shows our own page only.
+            // The sandbox is not available to root, and the browser shows only our own page.
             "--no-sandbox",
             "--disable-gpu",
             "--disable-dev-shm-usage",
@@ -50,7 +53,7 @@ public final class Browser implements AutoCloseable {
     private final Thread onExit = new Thread(this::end);
     private String address;
 
-    /** What a page is looked at on. */
+    /** A screen size and color scheme on which a page is checked. */
     public enum Screen {
         PHONE_LIGHT(390, 844, "light"),
         PHONE_DARK(390, 844, "dark"),
@@ -78,7 +81,11 @@ public final class Browser implements AutoCloseable {
         return start(directory, List.of("/usr/bin/chromium"));
     }
 
-    /** @param chromium the command that runs it, in words without spaces */
+    /**
+     * Starts a browser with the given command.
+     *
+     * @param chromium the command and its arguments, none of which may contain spaces
+     */
     public static Browser start(Path directory, List<String> chromium) throws IOException {
         assertThat(DRIVER)
                 .as("install the packages chromium and chromium-driver, or run deploy/local/verify --all as root")
@@ -118,14 +125,14 @@ public final class Browser implements AutoCloseable {
         post("/url", Map.of("url", url));
     }
 
-    /** One more window, which is looked at from now on. Those before stay in sight. */
+    /** Opens another window and switches to it. The earlier windows stay visible. */
     public void openWindow() {
         String window =
                 post("/window/new", Map.of("type", "window")).path("handle").asText();
         post("/window", Map.of("handle", window));
     }
 
-    /** Runs this in the page of each window. */
+    /** Runs the script in the page of each window. */
     public List<JsonNode> inEachWindow(String script) {
         List<JsonNode> results = new ArrayList<>();
         for (JsonNode window : send(request("/window/handles").GET())) {
@@ -135,17 +142,21 @@ public final class Browser implements AutoCloseable {
         return results;
     }
 
-    /** @param script the body of a function */
+    /**
+     * Runs a script in the current page and returns its result.
+     *
+     * @param script the body of a JavaScript function
+     */
     public JsonNode run(String script, Object... arguments) {
         return post("/execute/sync", Map.of("script", script, "args", List.of(arguments)));
     }
 
-    /** Runs this before the scripts of each page that is opened from now on. */
+    /** Runs the script before the scripts of each page that is opened from now on. */
     void runFirst(String script) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", script));
     }
 
-    /** What is to be seen of each element that the selector finds. */
+    /** Returns the visible text of each element that matches the selector. */
     public List<String> texts(String selector) {
         List<String> texts = new ArrayList<>();
         run("return [...document.querySelectorAll(arguments[0])].map(each => each.innerText)", selector)
@@ -161,7 +172,7 @@ public final class Browser implements AutoCloseable {
         await(selector + " says '" + words + "'", () -> text(selector).contains(words));
     }
 
-    /** Shows the page if it does not come to hold. */
+    /** Waits for the condition, and otherwise fails with the text of the page. */
     public void await(String what, Callable<Boolean> condition) {
         try {
             Awaitility.await(what)
@@ -169,23 +180,26 @@ public final class Browser implements AutoCloseable {
                     .pollInterval(Duration.ofMillis(200))
                     .until(condition);
         } catch (ConditionTimeoutException e) {
-            throw new AssertionError("not in time: " + what + "\n" + text("body") + "\n" + complaints(), e);
+            throw new AssertionError("timed out waiting for: " + what + "\n" + text("body") + "\n" + complaints(), e);
         }
     }
 
-    /** As a finger does it. */
+    /** Clicks the element as a user would. */
     public void click(String selector) {
         JsonNode found = post("/element", Map.of("using", "css selector", "value", selector));
         post("/element/" + found.elements().next().asText() + "/click", Map.of());
     }
 
-    /** What Ctrl-V would bring. */
+    /** Returns the content of the clipboard. */
     String clipboard() {
         devTools("Browser.grantPermissions", Map.of("permissions", List.of("clipboardReadWrite")));
         return run("return navigator.clipboard.readText()").asText();
     }
 
-    /** Errors of scripts, and what the policy has refused, since the last call. That an agent does not answer is none. */
+    /**
+     * Returns the script errors and content security policy violations since the last call. Network errors, such as an
+     * agent that does not answer, are ignored.
+     */
     public List<String> complaints() {
         List<String> complaints = new ArrayList<>();
         for (JsonNode entry : post("/se/log", Map.of("type", "browser"))) {
@@ -205,7 +219,10 @@ public final class Browser implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", screen.scheme))));
     }
 
-    /** On each screen nothing sticks out and the colours are those asked for; a picture of each goes to {@code target/page-pictures}. */
+    /**
+     * Asserts on each screen that the page does not overflow horizontally and uses the requested color scheme. Saves a
+     * screenshot of each to {@code target/page-pictures}.
+     */
     public void lookOnAllScreens(String name) throws IOException {
         Files.createDirectories(PICTURES);
         for (Screen screen : Screen.values()) {
@@ -258,12 +275,12 @@ public final class Browser implements AutoCloseable {
         end();
     }
 
-    /** Waits, because its directory is removed next. */
+    /** Kills the browser and waits for it to exit, because its directory is removed next. */
     private void end() {
         List<ProcessHandle> all = Stream.concat(driver.descendants(), Stream.of(driver.toHandle()))
                 .toList();
         all.forEach(ProcessHandle::destroyForcibly);
-        Awaitility.await("the browser has ended")
+        Awaitility.await("the browser has exited")
                 .atMost(PATIENCE)
                 .until(() -> all.stream()
                         .allMatch(process -> process.info().command().isEmpty()));

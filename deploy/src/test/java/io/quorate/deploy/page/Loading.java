@@ -1,6 +1,9 @@
 package io.quorate.deploy.page;
 
-/** Scripts that tell what it took to load the page (W3C Resource Timing): its file, and the first answer of each kind. */
+/**
+ * Scripts that measure the cost of loading the page (W3C Resource Timing). They count the page file and the first
+ * response of each kind.
+ */
 public final class Loading {
     private static final String FIRST = """
             const all = [...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')];

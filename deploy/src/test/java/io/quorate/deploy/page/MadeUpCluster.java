@@ -41,7 +41,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** The agent's real page and its real answers to clusterctl, of a cluster that a test makes up. Seen from node-b; node-a is primary. */
+/**
+ * Serves the agent's real status page and real clusterctl responses for a fake cluster state. The cluster is seen from
+ * node-b, and node-a is the primary.
+ */
 final class MadeUpCluster implements AutoCloseable {
     private static final NodeId SELF = ClusterStates.NODE_B;
 
@@ -67,7 +70,7 @@ final class MadeUpCluster implements AutoCloseable {
                 new ApiIdentity(name, SELF, "0.1.0"), this::sight, () -> System.nanoTime() + skippedNanos.get());
     }
 
-    /** A standby that streams. */
+    /** Adds a streaming standby. */
     synchronized void add(NodeId node) {
         Map<NodeId, Member> members = new TreeMap<>(state.members());
         members.putIfAbsent(node, ClusterStates.data(node));
@@ -107,7 +110,7 @@ final class MadeUpCluster implements AutoCloseable {
                 before.change().decisions(before.decisions().with(decisions)).build());
     }
 
-    /** For the agent this time passes, in steps that are no pause to it. */
+    /** Advances the agent's clock, in steps that are too small for the agent to detect as a pause. */
     void pass(Duration time) {
         for (long second = 0; second < time.toSeconds(); second++) {
             skippedNanos.addAndGet(Duration.ofSeconds(1).toNanos());
@@ -122,7 +125,7 @@ final class MadeUpCluster implements AutoCloseable {
                 Duration age = Duration.ofMillis(silent.contains(node) ? 7_000 : 100);
                 seen.put(node, new SeenStatus(NodeStatusCodec.decode(status.build()), age));
             } catch (CodecException e) {
-                throw new AssertionError("no agent says " + status, e);
+                throw new AssertionError("invalid node status: " + status, e);
             }
         });
         Optional<NodeId> leader = Optional.of(SELF);
@@ -158,7 +161,7 @@ final class MadeUpCluster implements AutoCloseable {
         }
     }
 
-    /** Returns where the page is. */
+    /** Starts the HTTP server and returns the URL of the page. */
     String listen() throws ListenException {
         Answers answers = new Answers(
                 () -> {

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The alert rules and the dashboard that are shipped. */
+/** Provides the shipped alert rules and dashboard. */
 public final class MonitoringFiles {
     static final Path DEPLOY = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     public static final Path ALERTS = DEPLOY.resolve("monitoring/alerts.yml");
@@ -18,7 +18,7 @@ public final class MonitoringFiles {
         return new YAMLMapper().readTree(ALERTS.toFile()).findParents("alert");
     }
 
-    /** Of all panels, with {@code $cluster} in them. */
+    /** Returns the queries of all panels, which still contain {@code $cluster}. */
     public static List<String> queries() throws IOException {
         return new ObjectMapper()
                 .readTree(DEPLOY.resolve("monitoring/grafana.json").toFile())

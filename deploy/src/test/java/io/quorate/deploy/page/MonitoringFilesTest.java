@@ -11,7 +11,10 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What can be told of alert rules and dashboard without Prometheus. The manual names every metric that there is: the agent's tests see to it. */
+/**
+ * Checks the alert rules and the dashboard as far as possible without Prometheus. The agent's tests ensure that the
+ * manual lists every existing metric.
+ */
 class MonitoringFilesTest {
     private static final Pattern METRIC = Pattern.compile("quorate_[a-z_]*[a-z]\\b");
 

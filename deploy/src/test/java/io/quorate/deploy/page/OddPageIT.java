@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page in a real browser, with what no small cluster has: markup in names, fifty nodes, a full log of events, clocks that are a year wrong. */
+/**
+ * Tests the page in a real browser with cases that a small cluster does not produce: markup in names, fifty nodes, a
+ * full event log, and clocks that are wrong by a year.
+ */
 @Tag("slow")
 class OddPageIT {
     private static final String MARKUP = "<img src=x onerror=\"document.title='run'\"><b>&amp;</b></script>";
@@ -101,7 +104,7 @@ class OddPageIT {
 
     @Test
     void no_wrong_clock_has_a_part_in_an_age() throws IOException, ListenException {
-        // The browser first: the eldest event is to be there when the agent starts.
+        // Start the browser first, because the oldest event must already exist when the agent starts.
         try (Browser browser = Browser.start(directory);
                 MadeUpCluster cluster = new MadeUpCluster("orders")) {
             cluster.says(

@@ -72,7 +72,7 @@ class PageAndStatusTest {
                         cluster -> cluster.change(
                                 state -> state.change().sync(Optional.empty()).build())),
                 situation(
-                        "a doubted lease",
+                        "a suspected lease",
                         "not_known",
                         cluster -> cluster.change(state -> state.change()
                                 .lease(state.lease().map(Lease::doubted))
@@ -92,7 +92,7 @@ class PageAndStatusTest {
                                         .addFindingsBuilder()
                                         .setCode("xid_limit")
                                         .setDetail("database app"))),
-                situation("a vacancy", "no", PageAndStatusTest::vacate),
+                situation("no lease holder", "no", PageAndStatusTest::vacate),
                 situation("strict without standbys", "no", cluster -> {
                     use(cluster, Durability.STRICT);
                     List.of(NODE_B, NODE_C)
@@ -136,7 +136,7 @@ class PageAndStatusTest {
                                 "Writes are unavailable: " + page.path("detail").asText()));
         assertThat(rows(page.path("problems"), "node", "code", "remedy"))
                 .isEqualTo(ProblemList.of(status).stream()
-                        // The page has that as its headline.
+                        // The page shows this problem as its headline.
                         .filter(problem -> !problem.getCode().equals("status_unconfirmed"))
                         .map(problem -> problem.getNode() + "|" + problem.getCode() + "|" + problem.getRemedy())
                         .toList());

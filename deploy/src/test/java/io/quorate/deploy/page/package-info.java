@@ -1,6 +1,7 @@
 /**
- * What people look at: the agents' page in a real browser, beside {@code clusterctl}, and the files for Prometheus and Grafana. Clusters are
- * made up here; the tests with real ones are in {@link io.quorate.deploy.cluster}.
+ * Tests the monitoring views: the agents' status page in a real browser and compared with {@code clusterctl}, and the
+ * files for Prometheus and Grafana. These tests use fake clusters. The tests with real ones are in
+ * {@link io.quorate.deploy.cluster}.
  */
 @NullMarked
 package io.quorate.deploy.page;

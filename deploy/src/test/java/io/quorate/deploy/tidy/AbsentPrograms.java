@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Refuses to run programs from Java that a minimal Debian does not have, whatever this machine has. */
+/**
+ * Rejects Java code that runs programs which a minimal Debian lacks, regardless of what is installed on this machine.
+ */
 final class AbsentPrograms implements Check {
     private static final Pattern PROGRAM =
             Pattern.compile("\"(?:/usr)?(?:/s?bin/)?(fuser|kill|killall|lsof|pgrep|pkill|ps|ss|sudo)\"");

@@ -7,8 +7,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Refuses the words that the glossary replaces, anywhere in a word and in any case. Names of other programs are taken out of a line
- * before it is looked at.
+ * Rejects the words that the glossary replaces, in any case and also inside other words. Names defined by other
+ * programs are removed from a line before it is checked.
  */
 final class BannedWords implements Check {
     private static final List<String> SUFFIXES =
@@ -19,12 +19,14 @@ final class BannedWords implements Check {
 
     BannedWords(List<String> words, List<String> foreignNames) {
         banned = Pattern.compile(alternatives(words), Pattern.CASE_INSENSITIVE);
-        // As a word of its own, or as one word of a name in camel case or with underscores.
+        // Matches a whole word, or one word of a name in camel case or with underscores.
         foreign = Pattern.compile("(?<![A-Za-z0-9])(?:" + alternatives(foreignNames) + ")(?![a-z0-9])"
                 + "|(?<=[a-z0-9])(?=[A-Z])(?:" + alternatives(foreignNames) + ")(?![a-z0-9])");
     }
 
-    /** The longest first: an alternative that is the start of another one would hide it. */
+    /**
+     * Builds a regular expression alternation with the longest words first, because a prefix would hide a longer word.
+     */
     private static String alternatives(List<String> words) {
         return String.join(
                 "|",

@@ -2,7 +2,7 @@ package io.quorate.deploy.tidy;
 
 import java.util.List;
 
-/** Looks at the files of a checkout; without effect. */
+/** Checks the files of a checkout, without side effects. */
 @FunctionalInterface
 interface Check {
     List<Finding> findings(List<SourceFile> files);

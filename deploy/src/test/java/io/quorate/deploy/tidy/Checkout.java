@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The files below the project's root, without what a build or an editor leaves there. */
+/** The files below the project root, excluding those left by a build or an editor. */
 record Checkout(List<SourceFile> files) {
-    /** Larger ones are not written by hand. */
+    /** Larger files are not written by hand. */
     private static final long MAX_BYTES = 1 << 20;
 
     static Checkout of(Path root) {
@@ -48,12 +48,15 @@ record Checkout(List<SourceFile> files) {
     }
 
     private static SourceFile read(Path root, Path file) throws IOException {
-        // Not every file is text: bytes that are not UTF-8 become replacement characters, and no check is about them.
+        // Not every file is text. Bytes that are not valid UTF-8 become replacement characters, which no check cares
+        // about.
         String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         return new SourceFile(root.relativize(file).toString().replace('\\', '/'), text);
     }
 
-    /** What .gitignore names as folders; git's own is a file in a linked work tree and harmless. */
+    /**
+     * Returns the directories listed in .gitignore, and .git. In a linked work tree, .git is a file and is harmless.
+     */
     private static Set<String> skippedFolders(Path root) {
         Path ignored = root.resolve(".gitignore");
         try (Stream<String> lines = Files.exists(ignored) ? Files.lines(ignored) : Stream.of("target/")) {

@@ -2,7 +2,7 @@ package io.quorate.deploy.tidy;
 
 import java.util.List;
 
-/** A file has one reason to exist; a long one has several. */
+/** Limits the length of Java files. A file should have one responsibility, and a long file has several. */
 record FileLength(int max, int maxOfTests) implements Check {
     @Override
     public List<Finding> findings(List<SourceFile> files) {

@@ -1,10 +1,10 @@
 package io.quorate.deploy.tidy;
 
 /**
- * One thing that is not tidy.
+ * One violation found by a check.
  *
- * @param line counted from 1
- * @param message what was found and what is allowed instead
+ * @param line the line number, starting at 1
+ * @param message what was found and what is expected instead
  */
 record Finding(String path, int line, String message) {
     @Override

@@ -20,7 +20,7 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/** The syntax trees of Java files, by the JDK's own parser. */
+/** Parses Java files into syntax trees with the JDK's parser. */
 final class JavaSyntax {
     /** One parsed file. */
     record Parsed(SourceFile file, CompilationUnitTree unit, SourcePositions positions) {
@@ -57,7 +57,7 @@ final class JavaSyntax {
     static List<Parsed> of(List<SourceFile> files) {
         List<Text> texts =
                 files.stream().filter(SourceFile::isJava).map(Text::new).toList();
-        // The compiler hands back wrapped file objects; their names are what is left of ours.
+        // The compiler returns wrapped file objects, so they are matched to ours by URI.
         Map<URI, SourceFile> byUri = texts.stream().collect(Collectors.toMap(Text::toUri, text -> text.file));
         if (texts.isEmpty()) {
             return List.of();

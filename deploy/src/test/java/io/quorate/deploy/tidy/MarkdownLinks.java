@@ -11,7 +11,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Every relative link of a document leads to a file of the checkout and, where it names one, to a heading of it. */
+/**
+ * Checks that every relative link in a document points to a file in the checkout and, if it has an anchor, to a heading
+ * in that file.
+ */
 final class MarkdownLinks implements Check {
     private static final Pattern FENCE = Pattern.compile("^ {0,3}(```|~~~)");
     private static final Pattern CODE = Pattern.compile("(`+).+?\\1");
@@ -71,7 +74,7 @@ final class MarkdownLinks implements Check {
         return anchors(document).contains(target.substring(hash + 1));
     }
 
-    /** The path from the root; a name that no file has, if it leaves the root. */
+    /** Returns the path relative to the root, or a name that no file has if the path leaves the root. */
     private static String resolve(String folder, String path) {
         List<String> parts = new ArrayList<>();
         for (String part : (path.startsWith("/") ? path : folder + "/" + path).split("/", -1)) {
@@ -92,7 +95,7 @@ final class MarkdownLinks implements Check {
         return slash < 0 ? "" : path.substring(0, slash);
     }
 
-    /** The lines, with those of code blocks emptied. */
+    /** Returns the lines of the file, with the lines of code blocks replaced by empty ones. */
     private static List<String> prose(SourceFile file) {
         List<String> lines = new ArrayList<>();
         boolean isCode = false;
@@ -104,7 +107,10 @@ final class MarkdownLinks implements Check {
         return lines;
     }
 
-    /** As GitHub makes them: lower case, no punctuation, spaces to dashes, repeated ones numbered. */
+    /**
+     * Returns the anchors as GitHub generates them: lower case, without punctuation, with dashes for spaces, and with
+     * duplicates numbered.
+     */
     private static Set<String> anchors(SourceFile file) {
         Set<String> anchors = new HashSet<>();
         for (String line : prose(file)) {

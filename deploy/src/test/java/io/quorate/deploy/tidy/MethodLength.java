@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A method fits a screen. Counted are the lines of its body, from brace to brace; initialisers count as methods. */
+/**
+ * Checks that each method fits on a screen. Counts the lines of the body from brace to brace. Initializers count as
+ * methods.
+ */
 record MethodLength(int max) implements Check {
     @Override
     public List<Finding> findings(List<SourceFile> files) {

@@ -5,7 +5,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Every package says what lives in it and is null-marked; a package of tests shares the page of the package that it tests. */
+/**
+ * Checks that every package has a description and is null-marked. A test package shares the package-info of the package
+ * that it tests.
+ */
 final class PackageInfo implements Check {
     private static final Pattern SOURCES = Pattern.compile("/src/(main|test)/java/");
 
@@ -28,7 +31,7 @@ final class PackageInfo implements Check {
                 .toList();
     }
 
-    /** The module and the package. */
+    /** Returns a key that consists of the module and the package. */
     private static String packageOf(SourceFile file) {
         return SOURCES.matcher("/" + file.folder() + "/").replaceFirst(":");
     }

@@ -8,7 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The documents in the archive, which are read where there is no checkout. The packages have the same. */
+/**
+ * Tests the documents in the archive, which users read without a checkout. The OS packages contain the same documents.
+ */
 class PackedDocumentsIT {
     private static final String DOCUMENTS = "share/doc/quorate/";
 

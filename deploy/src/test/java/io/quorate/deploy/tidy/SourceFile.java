@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * One text file of the checkout.
  *
- * @param path from the project's root, separated by slashes
+ * @param path the path relative to the project root, separated by slashes
  */
 record SourceFile(String path, String text) {
     boolean isJava() {
@@ -20,7 +20,7 @@ record SourceFile(String path, String text) {
         return path.substring(path.lastIndexOf('/') + 1);
     }
 
-    /** The folder that it lies in; empty for the root. */
+    /** Returns the directory of the file, or an empty string for the root. */
     String folder() {
         int slash = path.lastIndexOf('/');
         return slash < 0 ? "" : path.substring(0, slash);

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each check notices what it is for, and only that. */
+/** Tests that each check reports the problem that it is meant to detect, and nothing else. */
 class TidyChecksTest {
     private static final String MAIN = "x/src/main/java/p/";
 
@@ -106,7 +106,7 @@ class TidyChecksTest {
         assertThat(findings(new PackageInfo(), type, file(page.path(), "package p;")))
                 .hasSize(1);
         assertThat(findings(new PackageInfo(), file("y/src/main/java/p/A.java", ""), page))
-                .as("another module's page")
+                .as("the package-info.java of another module")
                 .hasSize(1);
     }
 

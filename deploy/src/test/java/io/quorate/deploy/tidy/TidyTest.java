@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** The whole checkout is tidy. */
+/** Runs every source check on the entire checkout. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TidyTest {
     private List<SourceFile> files = List.of();

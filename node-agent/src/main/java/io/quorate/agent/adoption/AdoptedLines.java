@@ -18,8 +18,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Who may connect to a server that was there before Quorate, as lines of all nodes. The first line that fits a client counts, so none may be left
- * out that keeps somebody out: then all of them stay where they are.
+ * Converts the pg_hba.conf and pg_ident.conf of an adopted server into cluster-wide rules. The first matching rule
+ * applies, so no rule that restricts access may be omitted. If such a rule cannot be converted, all rules stay in their
+ * file.
  */
 final class AdoptedLines {
     private final Path file;
@@ -35,8 +36,11 @@ final class AdoptedLines {
     }
 
     /**
-     * @param earlier of the cluster that these data were in, and of the one that is founded on them; their lines come first, as they did there
-     * @throws IOException when a file cannot be read; the message names it
+     * Reads the rules of the server that is being adopted.
+     *
+     * @param earlier the settings of the cluster that this data belonged to, and of the cluster that is being created
+     *     from it; their rules come first, as they did before
+     * @throws IOException if a file cannot be read; the message names the file
      */
     static AdoptedLines read(ServerContext on, PostgresSettings earlier) throws IOException {
         FormerFiles former = new FormerFiles(on.files());
@@ -45,12 +49,12 @@ final class AdoptedLines {
         AdoptedLines lines = new AdoptedLines(source.file(), earlier);
         if (!lines.hba.containsAll(HbaText.CLOSING)) {
             String doubt = lines.hba.contains(HbaText.EACH_ITS_OWN) && Files.notExists(own)
-                    ? "each node had lines of its own in " + own + ", which is not there"
+                    ? "each node had its own rules in " + own + ", which does not exist"
                     : source.doubt();
             if (doubt.isEmpty()) {
                 lines.takeClients();
             } else {
-                lines.obstacles.add("nobody can tell whom the server let in: " + doubt);
+                lines.obstacles.add("could not determine which clients the server accepted: " + doubt);
             }
         }
         lines.takeMaps(former.ident());
@@ -65,12 +69,12 @@ final class AdoptedLines {
         return List.copyOf(ident);
     }
 
-    /** What does not become a line of all nodes, each with the reason. */
+    /** Returns a message, with the reason, for each line that does not become a cluster-wide rule. */
     List<String> left() {
         return left;
     }
 
-    /** Why the lines cannot be those of all nodes. */
+    /** Returns the reasons why the rules cannot become cluster-wide. */
     List<String> obstacles() {
         return obstacles;
     }
@@ -85,7 +89,7 @@ final class AdoptedLines {
         for (HbaLines.Line line : HbaLines.of(file)) {
             String text = RawText.readable(line.text());
             if (text.isEmpty()) {
-                left.add(line.place() + ": it fits nobody, because nobody is in the file that it names");
+                left.add(line.place() + ": the rule matches no client, because the file that it refers to is empty");
             } else if (line.isOfSocket()) {
                 ofSocket++;
             } else {
@@ -93,17 +97,18 @@ final class AdoptedLines {
             }
         }
         if (ofSocket > 0) {
-            left.add(file + ": " + ofSocket
-                    + " lines for sockets (local): the only socket is the agent's, clients connect by TCP");
+            left.add(file + ": " + ofSocket + " rules for Unix-domain sockets (local): the socket is reserved for the agent, and clients connect by TCP");
         }
         hba.addAll(HbaText.CLOSING);
     }
 
-    /** Without a line whose method is trust nobody gets in more easily. Any other one may have asked for more than the next that fits. */
+    /**
+     * Converts one rule. A {@code trust} rule can be omitted without making access easier. Any other rule may be
+     * stricter than the next matching one.
+     */
     private void takeClient(HbaLines.Line line, String text) {
         List<String> refusals = LikelySecrets.isInLine(text)
-                ? List.of(line.place()
-                        + " has a password, which everybody who may see the settings of all nodes would see")
+                ? List.of(line.place() + " contains a password, which would be visible to every user who can read the cluster-wide settings")
                 : refusals(line, List.of(text), List.of());
         if (refusals.isEmpty()) {
             hba.add(text);
@@ -114,13 +119,12 @@ final class AdoptedLines {
         }
     }
 
-    /** Without them nobody gets in by a map. */
+    /** Converts the pg_ident.conf mappings, without which no client can log in through a user name map. */
     private void takeMaps(FormerFiles.Source source) throws IOException {
         if (source.doubt().isEmpty()) {
             HbaLines.of(source.file()).forEach(this::takeMap);
         } else {
-            left.add("lines of pg_ident.conf: " + source.doubt()
-                    + "; add them with 'clusterctl settings set --add-ident'");
+            left.add("pg_ident.conf mappings: " + source.doubt() + "; add them with 'clusterctl settings set --add-ident'");
         }
     }
 
@@ -132,10 +136,10 @@ final class AdoptedLines {
         left.addAll(refusals);
     }
 
-    /** One of the lists has the line. */
+    /** Returns the reasons why a line cannot be cluster-wide. Exactly one of the two lists contains the line. */
     private static List<String> refusals(HbaLines.Line line, List<String> hba, List<String> ident) {
         if (!RawText.isUtf8(line.text())) {
-            return List.of(line.place() + " has letters that are not in UTF-8, as the lines of all nodes are");
+            return List.of(line.place() + " is not valid UTF-8, which cluster-wide rules must be");
         }
         try {
             return SettingsRules.refusals(new PostgresSettings(Map.of(), hba, ident), 1).stream()

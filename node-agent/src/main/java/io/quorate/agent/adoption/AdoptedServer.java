@@ -21,15 +21,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * What this node's server had before Quorate, for all nodes: its settings, which its files tell, and its slots, of which only the running server
- * tells what they are. Their names are kept until they are recorded, also while agent and server are down.
+ * Collects what an adopted server had before Quorate, to make it cluster-wide: its settings, which are read from its
+ * files, and its replication slots, whose details only the running server can report. The slot names are stored until
+ * the slots are recorded, so that they survive restarts of the agent and the server.
  */
 public final class AdoptedServer {
     private static final String SLOTS = "SELECT slot_name, database, plugin FROM pg_replication_slots"
             + " WHERE NOT temporary AND wal_status IS DISTINCT FROM 'lost' AND slot_name = ANY (string_to_array(?, ' '))"
             + " ORDER BY slot_name";
 
-    /** Between two looks at data in which nothing runs. */
+    /** The interval between two examinations of a data directory in which no server is running. */
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
     private final ServerContext on;
@@ -48,8 +49,9 @@ public final class AdoptedServer {
     }
 
     /**
-     * The data may come, and go, while the others are waited for, and the server there may end. Blocks while data are examined: when they are
-     * seen first, and again as long as something speaks against them and nothing runs there.
+     * Checks whether there is data to adopt. While the node waits for the others, data may appear or disappear, and a
+     * server running on it may stop. Blocks while the data is examined, which happens when it is first seen, and again
+     * while adoption is prevented and no server is running there.
      */
     public synchronized void look() {
         boolean isBrought = !on.rejoin().isUnderWay()
@@ -61,7 +63,7 @@ public final class AdoptedServer {
             examinedAt = System.nanoTime();
         }
         isExamined = isBrought;
-        // The other way round nothing would stand in the way of a founding for a moment.
+        // Update in this order. Otherwise there would be a moment in which nothing prevents a bootstrap.
         isNew = isBrought && present.isEmpty();
         obstacle = present;
     }
@@ -70,21 +72,25 @@ public final class AdoptedServer {
         return System.nanoTime() - examinedAt >= PAUSE.toNanos() && !isServerThere.getAsBoolean();
     }
 
-    /** Why these data must not found a cluster. As it was seen last, likewise. */
+    /** Returns the reason why a cluster must not be created from this data, as of the last check. */
     public Optional<String> obstacle() {
         return obstacle;
     }
 
-    /** There are data that may be adopted, and no agent has started yet. As it was seen last: who asks waits for no disk. */
+    /**
+     * Returns true if there is adoptable data that no agent has started yet. The result is that of the last check, so
+     * the caller never waits for the disk.
+     */
     public boolean isNew() {
         return isNew;
     }
 
     /**
-     * What its files say. Before the server is started for the first time: its slots are noted as well.
+     * Returns the settings from the server's files, and stores the names of its replication slots. Must be called
+     * before the agent first starts the server.
      *
-     * @param ofAll what somebody has set for all nodes already: it wins
-     * @throws IOException when a file cannot be read; the message names it
+     * @param ofAll the cluster-wide settings that an operator has already made, which take precedence
+     * @throws IOException if a file cannot be read; the message names the file
      */
     public AdoptedSettings settings(PostgresSettings ofAll) throws IOException {
         AdoptedSettings adopted = AdoptedSettings.read(on, ofAll);
@@ -96,21 +102,22 @@ public final class AdoptedServer {
         return adopted;
     }
 
-    /** What the status of this node says for a while. */
+    /** Shows the settings that were not adopted in this node's status, for a limited time. */
     public void tell(List<String> left) {
         left.forEach(text ->
-                on.problems().noteForAWhile(ProblemCode.SETTING_NOT_ADOPTED.remark("not for all nodes: " + text)));
+                on.problems().noteForAWhile(ProblemCode.SETTING_NOT_ADOPTED.remark("not adopted as a cluster-wide setting: " + text)));
     }
 
-    /** Some of its slots are not recorded yet. */
+    /** Returns true if some of the adopted server's slots are not recorded yet. */
     public boolean hasSlots() {
         return Files.exists(on.files().formerSlots());
     }
 
     /**
-     * The settings of all nodes with its slots; the same ones when it has none any more. Blocks.
+     * Returns the cluster-wide settings with the adopted server's slots added. They are unchanged if it no longer has
+     * any. This method blocks.
      *
-     * @return empty while the server does not tell them
+     * @return empty while the server cannot be queried
      */
     public Optional<PostgresSettings> withSlots(PostgresSettings ofAll, Duration limit) throws IOException {
         Path names = on.files().formerSlots();
@@ -130,7 +137,10 @@ public final class AdoptedServer {
         return Optional.of(fitting(ofAll.withSlots(slots)));
     }
 
-    /** Those that it had before, and are not in these settings: a switchover came first, or they were lost already. */
+    /**
+     * Returns the slots that the server had before adoption and that are missing from these settings, because a
+     * switchover came first or they were already lost.
+     */
     public List<String> lostSlots(PostgresSettings ofAll) throws IOException {
         List<String> kept = ofAll.slots().stream().map(PermanentSlot::name).toList();
         return Files.readString(on.files().formerSlots())
@@ -139,7 +149,7 @@ public final class AdoptedServer {
                 .toList();
     }
 
-    /** Beside logical slots every server has this on. */
+    /** Removes hot_standby_feedback if there are logical slots, because it is then always on. */
     private static PostgresSettings fitting(PostgresSettings settings) {
         TreeMap<String, String> parameters = new TreeMap<>(settings.parameters());
         if (settings.hasLogicalSlots()) {
@@ -148,7 +158,7 @@ public final class AdoptedServer {
         return new PostgresSettings(parameters, settings.hbaLines(), settings.identLines(), settings.slots());
     }
 
-    /** They are those of all nodes now, or cannot be. */
+    /** Deletes the stored slot names, once the slots have become cluster-wide or cannot become so. */
     public void forgetSlots() throws IOException {
         on.writer().delete(on.files().formerSlots());
     }

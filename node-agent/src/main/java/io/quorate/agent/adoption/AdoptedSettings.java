@@ -27,33 +27,37 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a server that was there before Quorate is configured with, as settings of all nodes of the cluster that is founded on its data. Reads files
- * only, and the same ones before an adoption and in it.
+ * The configuration of an adopted server, converted into cluster-wide settings for the cluster that is created from its
+ * data. It is read from files only, and from the same files before and during the adoption.
  *
- * @param settings for all nodes
- * @param places where each of the parameters stands, by its name
- * @param left what stays behind, each with the reason; no values, which may be secret
- * @param obstacles why the server cannot be adopted like this
+ * @param settings the cluster-wide settings
+ * @param places the source location of each parameter, by name
+ * @param left the settings that are not adopted, each with the reason but without its value, which may be secret
+ * @param obstacles the reasons why the server cannot be adopted as it is
  */
 public record AdoptedSettings(
         PostgresSettings settings, Map<String, String> places, List<String> left, List<String> obstacles) {
-    /** Places that a server has for itself: on another host they may be another server's. */
+    /**
+     * The parameters that name paths private to one server. On another host, the same paths may belong to a different
+     * server.
+     */
     private static final Set<String> OF_THIS_HOST = Set.of("external_pid_file", "stats_temp_directory");
 
     private static final String SECRET =
-            "it looks like a secret, and everybody who may see the settings of all nodes would see it: it holds here only."
-                    + " Write it into postgresql.user.conf on each other node as well: the next primary needs it";
+            "the value appears to be a secret, which every user who can read the cluster-wide settings would see, so it applies to this node only." + " Add it to postgresql.user.conf on every other node as well, because the next primary needs it";
 
     private static final String SLOTS = "max_replication_slots";
 
     private static final int MOST_REASONS = 3;
 
-    /** As many as can ever follow. */
+    /** The maximum number of standbys in a cluster. */
     private static final int MOST_STANDBYS = SettingsRules.OWN_SLOTS;
 
     /**
-     * @param ofAll what somebody has set for all nodes already: it wins
-     * @throws IOException when a file cannot be read; the message names it
+     * Reads the configuration of the server that is being adopted.
+     *
+     * @param ofAll the cluster-wide settings that an operator has already made, which take precedence
+     * @throws IOException if a file cannot be read; the message names the file
      */
     static AdoptedSettings read(ServerContext on, PostgresSettings ofAll) throws IOException {
         try {
@@ -71,7 +75,7 @@ public record AdoptedSettings(
         lines(on).forEach(draft::take);
         earlier.parameters()
                 .forEach((name, value) -> draft.put(
-                        name, value, ofAll.parameters().containsKey(name) ? "set for all nodes" : copy.toString()));
+                        name, value, ofAll.parameters().containsKey(name) ? "cluster-wide setting" : copy.toString()));
         int slots = slots(on.files()).size() + earlier.slots().size();
         if (slots > 0) {
             draft.makeRoomFor(slots);
@@ -80,7 +84,7 @@ public record AdoptedSettings(
         return draft.with(AdoptedLines.read(on, earlier), on.settings().userHba());
     }
 
-    /** The first ones win. */
+    /** Merges two sets of settings. The first takes precedence. */
     private static PostgresSettings joined(PostgresSettings first, PostgresSettings second) {
         Map<String, String> parameters = new TreeMap<>(second.parameters());
         parameters.putAll(first.parameters());
@@ -97,7 +101,10 @@ public record AdoptedSettings(
         return Stream.concat(first.stream(), second.stream()).distinct().toList();
     }
 
-    /** In the order in which they count. Who has written this node's own file has seen the command line. */
+    /**
+     * Returns the configuration lines in increasing order of precedence. If this node's own file exists, it overrides
+     * the command line, because its author has seen the command line.
+     */
     private static List<ConfigTree.Line> lines(ServerContext on) throws IOException {
         List<ConfigTree.Line> options = new FormerFiles(on.files()).options();
         boolean isOwn = Files.exists(on.settings().userConfig());
@@ -109,9 +116,9 @@ public record AdoptedSettings(
     }
 
     /**
-     * What the server would start with.
+     * Returns the configuration file that the server would start with.
      *
-     * @throws IOException when it had a file that is not known
+     * @throws IOException if the server's previous file cannot be determined
      */
     static Path config(ServerContext on) throws IOException {
         Path own = on.settings().userConfig();
@@ -120,12 +127,12 @@ public record AdoptedSettings(
         }
         FormerFiles.Source former = new FormerFiles(on.files()).config();
         if (!former.doubt().isEmpty()) {
-            throw new IOException(former.doubt() + ". Or copy the server's configuration to " + own);
+            throw new IOException(former.doubt() + ". Alternatively, copy the server's configuration to " + own);
         }
         return former.file();
     }
 
-    /** Names of the slots that the server has, without those of nodes. */
+    /** Returns the names of the server's replication slots, other than those of Quorate's nodes. */
     static List<String> slots(ServerFiles files) throws IOException {
         Path directory = files.data().resolve("pg_replslot");
         if (Files.notExists(directory)) {
@@ -139,7 +146,7 @@ public record AdoptedSettings(
         }
     }
 
-    /** Of each name the last value counts. */
+    /** Collects the parameters. The last value for each name takes effect. */
     private static final class Draft {
         private final PostgresSettings earlier;
         private final Map<String, String> parameters = new TreeMap<>();
@@ -158,9 +165,9 @@ public record AdoptedSettings(
             }
             put(name, RawText.readable(raw), line.file() + ":" + line.number());
             if (OF_THIS_HOST.contains(name)) {
-                leave(name, "it names a place of this host, and holds here only");
+                leave(name, "the value is a path specific to this host, so it applies to this node only");
             } else if (!RawText.isUtf8(raw) || !isForm(name, RawText.readable(raw))) {
-                leave(name, "it is no plain text in UTF-8, as the settings of all nodes are, and holds here only");
+                leave(name, "the value is not plain UTF-8 text, as cluster-wide settings must be, so it applies to this node only");
             } else if (!OwnedSettings.includes(name) && LikelySecrets.isParameter(name, RawText.readable(raw))) {
                 leave(name, SECRET);
             }
@@ -194,11 +201,14 @@ public record AdoptedSettings(
                     .or(() -> SettingsRules.instead(SLOTS))
                     .orElse("");
             if (configured.matches("[0-9]{1,9}") && Integer.parseInt(configured) < least) {
-                put(SLOTS, String.valueOf(least), "room for " + slots + " slots, and for those of the nodes");
+                put(SLOTS, String.valueOf(least), "raised for " + slots + " existing slots and for the slots of the nodes");
             }
         }
 
-        /** One after another, because a rule may be about several. What would only be too little is enough instead. */
+        /**
+         * Removes the parameters that are not allowed, one at a time, because a rule may involve several. A value that
+         * is only too low is replaced by a sufficient one.
+         */
         void leaveRefused() {
             Optional<SettingsRules.Refusal> refusal = refusal();
             while (refusal.isPresent()) {
@@ -208,7 +218,7 @@ public record AdoptedSettings(
                 leave(name, refusal.get().text().replaceFirst("^" + Pattern.quote(name + " "), ""));
                 SettingsRules.instead(name).filter(unused -> isFirst).ifPresent(enough -> {
                     parameters.put(name, enough);
-                    places.put(name, "instead of a value that no node may have");
+                    places.put(name, "replaces a value that is not allowed on any node");
                 });
                 refusal = refusal();
             }
@@ -225,7 +235,12 @@ public record AdoptedSettings(
             return new PostgresSettings(parameters, hba, ident).withSlots(earlier.slots());
         }
 
-        /** @param own this node's own file for such lines: where there is one, lines that stay behind do no harm */
+        /**
+         * Completes the settings with the pg_hba.conf and pg_ident.conf rules.
+         *
+         * @param own this node's own pg_hba.conf file; if it exists, rules that cannot be adopted do not prevent the
+         *     adoption
+         */
         AdoptedSettings with(AdoptedLines lines, Path own) {
             List<String> behind = new ArrayList<>(left.values());
             behind.addAll(lines.left());
@@ -241,7 +256,7 @@ public record AdoptedSettings(
             }
             String reasons = shortened(obstacles);
             if (Files.exists(own)) {
-                behind.add(own + " holds on this node only, and every other one needs the same: " + reasons);
+                behind.add(own + " applies to this node only, and every other node needs the same file: " + reasons);
                 return new AdoptedSettings(
                         with(List.of(HbaText.EACH_ITS_OWN), lines.ident()), places, behind, List.of());
             }
@@ -249,7 +264,7 @@ public record AdoptedSettings(
                     settings,
                     places,
                     behind,
-                    List.of(reasons + ". Correct that, or copy the lines for clients to " + own + " on each node"));
+                    List.of(reasons + ". Correct this, or copy the pg_hba.conf rules to " + own + " on each node"));
         }
 
         private static String shortened(List<String> reasons) {

@@ -24,8 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has what a server had before Quorate recorded for all nodes of the cluster that is founded on its data: its settings before it may become the
- * first primary, so that no node ever starts without them, and its slots as soon as it is. On the thread {@code adoption}, which ends with that.
+ * Records the previous configuration of an adopted server as cluster-wide settings, when a cluster is created from that
+ * server's data. The parameters are recorded before the server may become the first primary, so that no node ever
+ * starts without them. Its replication slots are recorded as soon as it is the primary. Runs on the thread
+ * {@code adoption}, which exits when this is done.
  */
 public final class AdoptionKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdoptionKeeper.class);
@@ -57,7 +59,11 @@ public final class AdoptionKeeper implements AutoCloseable {
         this.server = server;
     }
 
-    /** @param server empty on a witness */
+    /**
+     * Starts the task.
+     *
+     * @param server the adopted server; empty on a witness
+     */
     public static AdoptionKeeper start(
             NodeId self,
             ClusterLog log,
@@ -72,16 +78,19 @@ public final class AdoptionKeeper implements AutoCloseable {
         return keeper;
     }
 
-    /** Why this node's data must not found the cluster yet. */
+    /** Returns the reason why this node cannot become the first primary yet, or empty if it can. */
     public Optional<String> obstacle() {
         String lastFailure =
                 task.lastFailure().map(failure -> ": " + failure.getMessage()).orElse("");
         return areSettingsAwaited(log.applied().state())
-                ? Optional.of("the settings of its server have to be recorded for all nodes first" + lastFailure)
+                ? Optional.of("the adopted server's settings must first be recorded as cluster-wide settings" + lastFailure)
                 : Optional.empty();
     }
 
-    /** Also where somebody has set others meanwhile. */
+    /**
+     * Returns true if the adopted server's settings still have to be recorded, even if an operator has recorded other
+     * settings in the meantime.
+     */
     private boolean areSettingsAwaited(ClusterState state) {
         return server.filter(AdoptedServer::isNew).isPresent()
                 && state.lease().isEmpty()
@@ -118,7 +127,7 @@ public final class AdoptionKeeper implements AutoCloseable {
         } else if (!adopted.hasSlots()) {
             endOnceFounded(state);
         } else if (state.primary().isPresent()) {
-            // Not sooner: a promotion takes what it finds for copies of another primary's.
+            // Wait for the promotion, because it would treat recorded slots as copies of another primary's slots.
             if (state.primary().get().holder().equals(self)) {
                 bringSlots(adopted, state);
             } else {
@@ -136,24 +145,25 @@ public final class AdoptionKeeper implements AutoCloseable {
             throw new IOException(String.join("; ", found.obstacles()));
         }
         PostgresSettings settings = found.settings();
-        String what = "records what " + self + "'s server was configured with before Quorate for all nodes: "
-                + settings.parameters().size() + " parameters, "
-                + settings.hbaLines().size() + " lines for clients";
+        String what = "recorded the configuration that " + self + "'s server had before adoption as cluster-wide settings: " + settings.parameters().size() + " parameters, " + settings.hbaLines().size() + " pg_hba.conf rules";
         untold = Optional.of(Note.of(state.lastEpoch(), EventCode.SETTINGS_ADOPTED, what, found.left()));
         boolean unused = isRecorded(state, settings);
     }
 
-    /** By what has been applied: a proposal's outcome may be unknown. */
+    /**
+     * Reports the recorded settings once they appear in the applied state. The outcome of the proposal is not used,
+     * because it may be unknown.
+     */
     private void tellRecorded(AdoptedServer adopted, ClusterState state) {
         if (areSettingsRecorded(state)) {
             untold.ifPresent(journal::note);
-            // Only once: another attempt may have found the same lines in files with other names.
+            // Report only once, because another attempt may have found the same lines in files with other names.
             untold.map(Note::facts).map(EventCode::withoutCode).ifPresent(adopted::tell);
             untold = Optional.empty();
         }
     }
 
-    /** Before that the data may still come. */
+    /** Stops the thread once the cluster has its data. Until then, this node may still be given data to adopt. */
     private void endOnceFounded(ClusterState state) {
         if (state.systemIdentifier().isPresent()) {
             task.stopAfterCurrentRun();
@@ -173,13 +183,13 @@ public final class AdoptionKeeper implements AutoCloseable {
             journal.note(Note.of(
                     state.lastEpoch(),
                     EventCode.SLOTS_NOT_ADOPTED,
-                    "leaves the slots that " + self + " had before Quorate there",
+                    "did not record the replication slots that " + self + " had before adoption; they stay on that node only",
                     refusals));
             adopted.forgetSlots();
         } else if (next.get().equals(before)) {
             forgetSlots(adopted, state, lost);
         } else if (isRecorded(state, next.get())) {
-            String what = "records the replication slots that " + self + "'s server had before Quorate for all nodes";
+            String what = "recorded the replication slots that " + self + "'s server had before adoption as permanent slots";
             journal.note(Note.of(state.lastEpoch(), EventCode.SLOTS_ADOPTED, what));
             forgetSlots(adopted, state, lost);
         }
@@ -187,9 +197,7 @@ public final class AdoptionKeeper implements AutoCloseable {
 
     private void forgetSlots(AdoptedServer adopted, ClusterState state, List<String> lost) throws IOException {
         if (!lost.isEmpty()) {
-            String what = "the primary lacks the replication slots " + String.join(", ", lost) + ", which " + self
-                    + "'s server had before Quorate: make them with 'clusterctl settings set --add-slot', and give their"
-                    + " consumers a new copy of the data";
+            String what = "the primary lacks the replication slots " + String.join(", ", lost) + ", which " + self + "'s server had before adoption: create them with 'clusterctl settings set --add-slot', and give their" + " consumers a new copy of the data";
             journal.note(Note.of(state.lastEpoch(), EventCode.SLOTS_NOT_ADOPTED, what));
             adopted.tell(List.of(what));
         }
@@ -200,13 +208,16 @@ public final class AdoptionKeeper implements AutoCloseable {
         return new ClusterView(state, board.all(), HEARD);
     }
 
-    /** What was overtaken, or has no certain outcome, is looked at again. */
+    /**
+     * Proposes the settings, and returns true if they were applied. A proposal that was superseded or has an unknown
+     * outcome is retried in the next run.
+     */
     private boolean isRecorded(ClusterState state, PostgresSettings settings) {
         SettingsVersion next = new SettingsVersion(
                 state.postgresSettings().number() + 1, settings, requester(), System.currentTimeMillis());
         ProposalOutcome outcome =
                 proposals.propose(new ChangeSettings(next), LIMIT).join();
-        LOG.atInfo().addKeyValue("node", self).addKeyValue("outcome", outcome).log("settings of the adopted server");
+        LOG.atInfo().addKeyValue("node", self).addKeyValue("outcome", outcome).log("proposed the adopted server's settings as cluster-wide settings");
         return outcome.isApplied();
     }
 
@@ -214,7 +225,7 @@ public final class AdoptionKeeper implements AutoCloseable {
         LOG.atWarn()
                 .addKeyValue("node", self)
                 .setCause(failure)
-                .log("what the server had before Quorate cannot be recorded");
+                .log("could not record the adopted server's settings");
     }
 
     @Override

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Looks at an existing, stopped data directory before Quorate takes it over. Changes nothing. */
+/** Examines an existing, stopped data directory before Quorate adopts it. Nothing is changed. */
 public final class AdoptionPreflight {
     private final ServerContext on;
 
@@ -26,7 +26,10 @@ public final class AdoptionPreflight {
         this.on = ServerContext.of(settings, account, processes);
     }
 
-    /** What cannot be found out is a refusal that says so. Blocks for as long as the deadline; any thread. */
+    /**
+     * Runs all checks. A check that cannot be completed is reported as a refusal. Blocks until the deadline at most,
+     * and may be called from any thread.
+     */
     public AdoptionReport check(Duration deadline) {
         AdoptionReport.Draft draft = new AdoptionReport.Draft();
         try {
@@ -44,7 +47,7 @@ public final class AdoptionPreflight {
                 new ConfigurationPreflight(on).check(draft, limit);
             }
         } catch (IOException | OperationFailed e) {
-            draft.refuse("the data directory cannot be examined: " + e.getMessage());
+            draft.refuse("could not examine the data directory: " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             draft.refuse("the examination was interrupted");
@@ -55,32 +58,29 @@ public final class AdoptionPreflight {
     private boolean isWhole(AdoptionReport.Draft draft) throws IOException {
         Path data = on.files().data();
         if (on.rejoin().isUnderWay()) {
-            draft.refuse("an operation on " + data + " has not ended: "
-                    + on.rejoin().operation().orElse("?"));
+            draft.refuse("an operation on " + data + " has not finished: " + on.rejoin().operation().orElse("?"));
             return false;
         }
         if (DataDirectoryLook.majorVersion(data).isEmpty()
                 || Files.notExists(on.files().control())) {
-            draft.refuse(data + " is no PostgreSQL data directory (it lacks PG_VERSION or global/pg_control)");
+            draft.refuse(data + " is not a PostgreSQL data directory (PG_VERSION or global/pg_control is missing)");
             return false;
         }
         return true;
     }
 
-    /** Whether a server runs there. */
+    /** Checks the version and that no server is running. Returns true if a server is running in the data directory. */
     private boolean checkServer(AdoptionReport.Draft draft, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<Long> running = new ServerEnd(on).running(deadline);
         if (!running.isEmpty()) {
-            draft.refuse("a server runs in " + on.files().data() + " (processes " + running
-                    + "): stop it with pg_ctl stop -m fast, and keep its service from starting it again");
+            draft.refuse("a server is running in " + on.files().data() + " (processes " + running + "); stop it with pg_ctl stop -m fast, and disable the service that starts it");
         }
         String version = on.programs().version(deadline);
         Optional<Integer> major = DataDirectoryLook.majorVersion(on.files().data());
-        // A version that is being tried has no point: 19beta1.
+        // A prerelease version has no dot, as in 19beta1.
         if (!version.matches(major.orElseThrow() + "\\D.*")) {
-            draft.refuse("the data directory is of PostgreSQL " + major.get() + ", the programs in "
-                    + on.settings().binaries() + " are of " + version);
+            draft.refuse("the data directory is for PostgreSQL " + major.get() + ", but the programs in " + on.settings().binaries() + " are version " + version);
         }
         return !running.isEmpty();
     }
@@ -90,8 +90,7 @@ public final class AdoptionPreflight {
         String owner = String.valueOf(Files.getAttribute(on.files().data(), "unix:uid"));
         String user = on.programs().osUserId(deadline);
         if (!owner.equals(user)) {
-            draft.refuse("the data directory belongs to user number " + owner + ", PostgreSQL will run as user number "
-                    + user + ": both must be the same");
+            draft.refuse("the data directory is owned by UID " + owner + ", but PostgreSQL will run as UID " + user + "; both must be the same");
         }
     }
 
@@ -99,55 +98,50 @@ public final class AdoptionPreflight {
         for (String name : List.of("standby.signal", "recovery.signal")) {
             if (Files.isRegularFile(on.files().data().resolve(name), LinkOption.NOFOLLOW_LINKS)) {
                 draft.refuse(
-                        "the file " + name + " shows a standby or a recovery that has not ended: adopt the primary");
+                        "file " + name + " indicates a standby or an unfinished recovery; adopt the primary instead");
             }
         }
         if (Files.exists(on.files().data().resolve("backup_label"))) {
-            draft.refuse("the file backup_label shows a backup that has been restored and never started: start it once"
-                    + " and stop it");
+            draft.refuse("file backup_label indicates a restored backup that has never been started; start the server once" + " and stop it");
         }
         if (on.fence().stands()) {
-            draft.warn("the standing fence is in place already: this directory has been under Quorate before");
+            draft.warn("the standing fence is already in place: Quorate has managed this data directory before");
         } else {
-            draft.change("the standing fence is put into the data directory: every start by hand comes up read-only,"
-                    + " until the directory is given back");
+            draft.change("the standing fence is added to the data directory: a manually started server is read-only" + " until the directory is detached from Quorate");
         }
     }
 
     private static void checkShutdown(AdoptionReport.Draft draft, ControlData control) {
         if (!control.isCleanlyShutDown()) {
-            draft.refuse("the server was not shut down cleanly (its state is '" + control.state()
-                    + "'): start it once and stop it with pg_ctl stop -m fast");
+            draft.refuse("the server was not shut down cleanly (its state is '" + control.state() + "'); start it once and stop it with pg_ctl stop -m fast");
         }
     }
 
     private static void checkControlData(AdoptionReport.Draft draft, ControlData control) {
-        draft.change("the first start takes a new timeline after "
-                + control.checkpoint().timeline());
+        draft.change("the first start switches to a new timeline after timeline " + control.checkpoint().timeline());
         if ("off".equals(control.fields().get("wal_log_hints setting"))) {
-            draft.change("wal_log_hints becomes on: rewinds need it, and somewhat more WAL is written");
+            draft.change("wal_log_hints is turned on, because pg_rewind needs it; somewhat more WAL is written");
         }
         if ("minimal".equals(control.fields().get("wal_level setting"))) {
-            draft.change("wal_level becomes replica, unless your configuration says logical");
+            draft.change("wal_level is raised to replica, unless your configuration sets it to logical");
         }
         if (!control.hasChecksums()) {
-            draft.warn("data checksums are off: damaged pages go unnoticed (pg_checksums --enable turns them on while"
-                    + " the server is stopped)");
+            draft.warn("data checksums are disabled, so page corruption goes unnoticed (pg_checksums --enable enables them while" + " the server is stopped)");
         }
         draft.warn("unlogged tables are emptied by every restart, because every start goes through recovery");
     }
 
     private void checkPlaces(AdoptionReport.Draft draft) throws IOException {
         if (!DataDirectoryLook.isEmpty(on.files().data().resolve("pg_tblspc"))) {
-            draft.warn("there are tablespaces: a clone puts them at the same paths, which must be free on every node");
+            draft.warn("the server has tablespaces: a clone creates them at the same paths, which must be free on every node");
         }
         if (Files.isSymbolicLink(on.files().wal())) {
-            draft.warn("pg_wal is a symbolic link: a clone has its WAL inside the data directory");
+            draft.warn("pg_wal is a symbolic link: a clone keeps its WAL inside the data directory instead");
         }
         try {
             new DirectoryPlaces(on).requireRenamable();
         } catch (OperationFailed e) {
-            draft.warn("this node can never be cloned again: " + e.getMessage());
+            draft.warn("this node's data directory cannot be replaced by a clone: " + e.getMessage());
         }
     }
 }

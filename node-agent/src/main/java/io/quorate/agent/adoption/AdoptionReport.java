@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What taking over an existing data directory means.
+ * Describes the consequences of adopting an existing data directory.
  *
- * @param shared what becomes the same on all nodes, as it is here
- * @param left what does not, each with the reason
+ * @param shared the settings of this server that become cluster-wide
+ * @param left the settings that do not, each with the reason
  * @param changes what will be different under Quorate
- * @param warnings what works, and what its owner should know of
- * @param refusals what must be put right first; empty when the directory can be adopted
+ * @param warnings conditions that do not prevent the adoption, but that the operator should know about
+ * @param refusals problems that must be fixed first; empty if the directory can be adopted
  */
 public record AdoptionReport(
         List<String> shared, List<String> left, List<String> changes, List<String> warnings, List<String> refusals) {
@@ -26,7 +26,7 @@ public record AdoptionReport(
         return refusals.isEmpty();
     }
 
-    /** Collects the parts. */
+    /** Collects the entries of a report. */
     static final class Draft {
         private final List<String> shared = new ArrayList<>();
         private final List<String> left = new ArrayList<>();

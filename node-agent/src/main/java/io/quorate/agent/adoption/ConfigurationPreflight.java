@@ -17,7 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The part of the examination before an adoption that concerns configuration, access and roles. */
+/** Performs the checks before an adoption that concern configuration, client authentication and roles. */
 final class ConfigurationPreflight {
     private static final String ABSOLUTE_PATH = ".*(^|[^\\w.])/\\w.*";
 
@@ -42,66 +42,57 @@ final class ConfigurationPreflight {
         tellParameters(draft, adopted);
         tellClients(draft, adopted.settings().hbaLines());
         tellSlots(draft, adopted.settings());
-        draft.change("role " + UpstreamConfig.REPLICATION_ROLE + " is made (LOGIN, REPLICATION, and the four functions"
-                + " that pg_rewind calls), or gets its password and attributes if it exists; Quorate keeps it so");
+        draft.change("role " + UpstreamConfig.REPLICATION_ROLE + " is created (LOGIN, REPLICATION, and access to the four functions" + " that pg_rewind calls); if it exists, its password and attributes are set, and Quorate maintains them");
         draft.change(
-                "role " + ServerSessions.AGENT_ROLE + " is made (SUPERUSER, LOGIN): the agent works as it when role "
-                        + settings.superuser() + " is refused; nobody else gets in as it");
-        draft.change("role " + settings.applicationRole() + " and database " + settings.applicationDatabase()
-                + " are made if they are missing");
+                "role " + ServerSessions.AGENT_ROLE + " is created (SUPERUSER, LOGIN); the agent uses it when role " + settings.superuser() + " is rejected, and no other client can log in with it");
+        draft.change("role " + settings.applicationRole() + " and database " + settings.applicationDatabase() + " are created if they do not exist");
         draft.warn(
-                "if there is a role " + settings.applicationRole()
-                        + " already, the founding gives it LOGIN and a new password, the one in " + settings.secrets()
-                        + ": programs that log in as it need that one. Name another role in postgres.application_role to keep the old one");
-        draft.change("physical replication slots whose names begin with quorate_ are made and dropped by Quorate");
-        draft.warn("role " + settings.superuser() + " must be a superuser of this database, and database "
-                + UpstreamConfig.DATABASE + " must exist");
+                "if role " + settings.applicationRole() + " already exists, creating the cluster gives it LOGIN and the new password from " + settings.secrets() + ", which applications that use the role then need. To keep the old password, set postgres.application_role to another role");
+        draft.change("physical replication slots whose names begin with quorate_ are created and dropped by Quorate");
+        draft.warn("role " + settings.superuser() + " must be a superuser on this server, and database " + UpstreamConfig.DATABASE + " must exist");
     }
 
     private static void checkSource(AdoptionReport.Draft draft, Path target, FormerFiles.Source former) {
         Path source = former.file();
         if (Files.exists(target)) {
-            draft.change(target + " is there already, and used as it is");
+            draft.change(target + " already exists, and is used unchanged");
         } else if (!former.doubt().isEmpty()) {
             draft.warn(former.doubt());
         } else if (Files.exists(source)) {
-            draft.change(source + " stays, and has no effect while Quorate runs the server: what it says comes to all"
-                    + " nodes, and 'clusterctl settings' changes it there");
+            draft.change(source + " is kept, but has no effect while Quorate manages the server; its content becomes" + " cluster-wide, and is changed with 'clusterctl settings'");
         } else {
-            draft.warn("there is no " + source + ": copy the server's own file (such as"
-                    + " /etc/postgresql/VERSION/main/" + source.getFileName() + "), and what it includes, to " + target
-                    + ", or its settings are lost");
+            draft.warn("file " + source + " does not exist; copy the server's own file (such as" + " /etc/postgresql/VERSION/main/" + source.getFileName() + ") and its includes to " + target + ", or its settings are lost");
         }
     }
 
-    /** Mistakes that were made since the last start would show at the first one under Quorate. */
+    /**
+     * Checks the configuration files. Errors introduced since the last start would otherwise appear only at the first
+     * start under Quorate.
+     */
     private void checkFiles(AdoptionReport.Draft draft, Path former, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         for (ConfigTree.Line line : ConfigTree.linesOf(AdoptedSettings.config(on))) {
             line.missing()
-                    .ifPresent(missing -> draft.warn(line.file() + ":" + line.number() + " includes " + missing
-                            + ", which is not there: copy it from where the file was, or take the line out"));
+                    .ifPresent(missing -> draft.warn(line.file() + ":" + line.number() + " includes " + missing + ", which does not exist; copy it from the file's original location, or remove the line"));
         }
         if (Files.exists(former) && Files.notExists(on.settings().userConfig())) {
             ProgramRun run = on.programs().readConfiguration(former, "wal_level", deadline);
             if (!run.isSuccess()) {
-                draft.refuse("PostgreSQL does not take " + former + ": " + run.summary());
+                draft.refuse("PostgreSQL rejects " + former + ": " + run.summary());
             }
         }
         Path auto = on.files().data().resolve(ServerFiles.AUTO_CONFIG);
         for (ConfigTree.Line line : ConfigTree.linesOf(auto)) {
             String name = line.content().name();
             if (OwnedSettings.includes(name)) {
-                draft.change("setting '" + name + "' is removed from " + auto + ": it belongs to Quorate");
+                draft.change("setting '" + name + "' is removed from " + auto + ": the parameter is managed by Quorate");
             }
         }
     }
 
     private void tellParameters(AdoptionReport.Draft draft, AdoptedSettings adopted) {
         if (Files.exists(on.files().settingsCopy())) {
-            draft.warn(on.files().settingsCopy()
-                    + " has the settings of the cluster that these data were in: they win over those of the server's own files. Remove it if"
-                    + " you do not want them");
+            draft.warn(on.files().settingsCopy() + " contains the settings of the cluster that this data belonged to, which override the server's own files. Remove the file if" + " you do not want them");
         }
         adopted.settings()
                 .parameters()
@@ -117,12 +108,12 @@ final class ConfigurationPreflight {
             return "; each node needs that locale";
         }
         if (name.startsWith("ssl_") && name.endsWith("_file")) {
-            return "; a node without that file serves the certificate of its agent";
+            return "; a node without that file uses its agent's certificate";
         }
         if (name.equals("shared_buffers") || (name.equals("huge_pages") && value.equalsIgnoreCase("on"))) {
-            return "; a node without that much memory starts with none of these settings";
+            return "; a node without enough memory starts without any of these settings";
         }
-        return value.matches(ABSOLUTE_PATH) ? "; what it names has to be there on each node" : "";
+        return value.matches(ABSOLUTE_PATH) ? "; this path must exist on each node" : "";
     }
 
     private static void tellClients(AdoptionReport.Draft draft, List<String> lines) {
@@ -130,25 +121,23 @@ final class ConfigurationPreflight {
             draft.share("pg_hba.conf: " + line);
             if (line.matches(".*\\strust(\\s.*)?")) {
                 draft.warn(
-                        "a line of pg_hba.conf lets people in without a password, also everybody who comes by a proxy whose"
-                                + " address fits: " + line);
+                        "a pg_hba.conf rule accepts connections without a password, including those through any proxy whose" + " address matches: " + line);
             }
             if (LikelySecrets.isInLine(line)) {
-                draft.warn("a line of pg_hba.conf has a password, which 'clusterctl settings show' shows: " + line);
+                draft.warn("a pg_hba.conf rule contains a password, which 'clusterctl settings show' displays: " + line);
             }
         }
         if (!lines.isEmpty() && lines.stream().allMatch(line -> line.contains(" reject"))) {
-            draft.warn("no line of pg_hba.conf lets anybody in by TCP: add one, or nobody can connect");
+            draft.warn("no pg_hba.conf rule accepts TCP connections; add one, or no client can connect");
         }
     }
 
     private void tellSlots(AdoptionReport.Draft draft, PostgresSettings settings) throws IOException {
         settings.identLines().forEach(line -> draft.share("pg_ident.conf: " + line));
         settings.slots()
-                .forEach(slot -> draft.share("slot " + slot.name() + " is made anew if it is not there: its consumer"
-                        + " needs a new copy of the data then"));
+                .forEach(slot -> draft.share("slot " + slot.name() + " is recreated if it does not exist, in which case its consumer" + " needs a new copy of the data"));
         for (String slot : AdoptedSettings.slots(on.files())) {
-            draft.share("slot " + slot + ": drop it before if nobody uses it, because each node keeps WAL for it");
+            draft.share("slot " + slot + ": if it is unused, drop it before the adoption, because each node retains WAL for it");
         }
     }
 }

@@ -4,20 +4,21 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * What looks like a secret in a server's configuration. Every viewer may read the settings of all nodes, and they lie in the log of each, witnesses
- * too. Rather one too many: whoever knows better sets it for all nodes.
+ * Detects values in a server's configuration that appear to be secrets. Every user with read access can see the
+ * cluster-wide settings, and they are stored in the Raft log of every node, including witnesses. False positives are
+ * preferred, because an operator can still make such a setting cluster-wide explicitly.
  */
 final class LikelySecrets {
     private static final String WORDS = "(?:pass|pwd|secret|token|credential|key)";
 
-    /** Behind names of files, which are none. */
+    /** Excludes names that end in file, path or dir, because a file name is not a secret. */
     private static final String NO_FILE = "(?<!file|path|dir)";
 
     private static final Pattern NAME = Pattern.compile(WORDS + "[\\w.]*" + NO_FILE + "$");
     private static final Set<String> HARMLESS = Set.of("password_encryption", "ssl_passphrase_command_supports_reload");
     private static final Pattern HARMLESS_VALUE = Pattern.compile("(?i)on|off|true|false|yes|no|[0-9]{0,3}");
 
-    /** A variable, an option, a part of an address or of a header. */
+    /** Matches a secret in a variable assignment, a command-line option, a URL or an HTTP header. */
     private static final Pattern VALUE = Pattern.compile("(?i)(?:(?:pass|pwd|secret|token|credential)[\\w.-]*" + NO_FILE
             + "|key)\\s*[=:]\\s*+(?!(?:yes|no)\\b)"
             + "|(?:^|[\\s'\"])--?[\\w-]*" + WORDS + "[\\w-]*" + NO_FILE + "\\s+[^\\s-]"
@@ -29,14 +30,18 @@ final class LikelySecrets {
 
     private LikelySecrets() {}
 
-    /** @param name in lower case */
+    /**
+     * Returns true if the parameter appears to hold a secret.
+     *
+     * @param name the parameter name in lower case
+     */
     static boolean isParameter(String name, String value) {
         boolean isNamed = NAME.matcher(name).find() && !HARMLESS.contains(name);
         return (isNamed && !HARMLESS_VALUE.matcher(value).matches())
                 || VALUE.matcher(value).find();
     }
 
-    /** Of pg_hba.conf. */
+    /** Returns true if a pg_hba.conf rule contains a secret. */
     static boolean isInLine(String line) {
         return LINE.matcher(line).find();
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** The gRPC server of an agent: one address for the other agents and for clients. */
+/** The agent's gRPC server. It serves both other agents and clients on one address. */
 public final class ApiServer implements AutoCloseable {
     private static final int THREADS = 4;
     private static final int MAX_QUEUED = 1000;
@@ -37,18 +37,18 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Listens from the return on.
+     * Starts the server, which is listening when this method returns.
      *
-     * @param address port 0 takes a free one, see {@link #port}
-     * @param setting name of the setting that the address comes from, for the message
-     * @throws ListenException if the address cannot be listened on
+     * @param address the address to listen on; port 0 selects a free port, see {@link #port}
+     * @param setting the name of the setting that the address comes from, for the error message
+     * @throws ListenException if the server cannot listen on the address
      */
     public static ApiServer start(
             InetSocketAddress address, String setting, List<BindableService> services, AgentTransport transport)
             throws ListenException {
         ThreadPoolExecutor executor = boundedExecutor();
         NetworkThreads threads = new NetworkThreads();
-        // The gate stands before the barrier: who is refused reaches no service.
+        // Authentication runs before the error barrier, so a rejected caller never reaches a service.
         NettyServerBuilder builder = transport
                 .protect(threads.builder(address).intercept(new ErrorBarrier()))
                 .executor(executor)
@@ -66,12 +66,15 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    /** The port that is, or was, listened on. */
+    /** Returns the port on which the server listens, or listened before it was closed. */
     public int port() {
         return port;
     }
 
-    /** Ends every call and gives the address back. Idempotent; waits at most four seconds, see {@link NetworkThreads#awaitEnd}. */
+    /**
+     * Cancels all calls and frees the address. This method is idempotent and waits at most four seconds; see
+     * {@link NetworkThreads#awaitEnd}.
+     */
     @Override
     public void close() {
         server.shutdownNow();
@@ -83,7 +86,10 @@ public final class ApiServer implements AutoCloseable {
         executor.shutdown();
     }
 
-    /** When the queue is full the network thread does the work itself: it then reads no more calls meanwhile. */
+    /**
+     * Creates the executor for calls. When its queue is full, the network thread runs the call itself and reads no
+     * further calls meanwhile, which provides backpressure.
+     */
     private static ThreadPoolExecutor boundedExecutor() {
         ThreadPoolExecutor executor = new ThreadPoolExecutor(
                 THREADS,

@@ -24,11 +24,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * Tells people about this node what no decision needs. Every look has a thread of its own, one at a time, however many ask, so that
- * neither a server nor a disk that hangs is felt by anybody else; what has not been found in time is told as not known.
+ * Collects this node's diagnostics for {@code clusterctl check}; no decision depends on them. Each probe runs on its
+ * own thread, and concurrent callers share one run, so a hanging server or disk affects nothing else. A value that is
+ * not available in time is reported as unknown.
  */
 public final class CheckCalls {
-    /** Within a client's usual patience of 3 s. */
+    /** The timeout for the probes. It is shorter than the default client timeout of 3 s. */
     private static final Duration LIMIT = Duration.ofSeconds(2);
 
     private final NodeId self;
@@ -38,12 +39,20 @@ public final class CheckCalls {
     private final Optional<SharedLook<ServerFigures>> server;
     private final SharedLook<List<DiskFigures>> disks;
 
-    /** @param watched empty on a witness */
+    /**
+     * Creates the handler for this node.
+     *
+     * @param watched the statistics of the local server; empty on a witness
+     */
     public CheckCalls(AgentConfig config, ClusterLog log, Optional<WatchedServer> watched) {
         this(config.node(), log, watched, new DiskLook(config)::take);
     }
 
-    /** @param disks may block, and fail with a message for people */
+    /**
+     * Creates the handler with a custom disk probe.
+     *
+     * @param disks reads the disk usage; it may block, and fails with a message for the operator
+     */
     CheckCalls(NodeId self, ClusterLog log, Optional<WatchedServer> watched, Callable<List<DiskFigures>> disks) {
         this.self = self;
         this.log = log;
@@ -55,7 +64,7 @@ public final class CheckCalls {
         this.disks = new SharedLook<>("check-disks", disks);
     }
 
-    /** Completes after {@link #LIMIT} at the latest, and never exceptionally. */
+    /** Runs all probes. The future completes within {@link #LIMIT}, and never exceptionally. */
     CompletableFuture<CheckNodeReply> check() {
         long arrived = System.nanoTime();
         CheckNodeReply.Builder reply = CheckNodeReply.newBuilder()
@@ -73,7 +82,10 @@ public final class CheckCalls {
                         .build());
     }
 
-    /** Looks end on threads of their own: one after the other writes into the reply. */
+    /**
+     * Adds the result of one probe to the reply. The probes finish on different threads, so writes to the reply are
+     * synchronized.
+     */
     private static <T> CompletableFuture<?> found(
             Optional<SharedLook<T>> look, String what, CheckNodeReply.Builder reply, Consumer<T> teller) {
         return look.<CompletableFuture<?>>map(each -> each.ask(LIMIT).handle((value, failure) -> {
@@ -93,7 +105,7 @@ public final class CheckCalls {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         return cause instanceof TimeoutException
-                ? "no answer within " + LIMIT.toSeconds() + " s"
+                ? "no response within " + LIMIT.toSeconds() + " s"
                 : String.valueOf(cause.getMessage());
     }
 

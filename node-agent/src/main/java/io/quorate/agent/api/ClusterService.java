@@ -87,8 +87,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What clusterctl asks of an agent. Looking is answered by every agent from what it knows; the coordinator has a majority confirm it
- * first. Changing is answered by the coordinator only. No method blocks, but {@link RecoveryCalls} at the disk, and only when nobody leads.
+ * Implements the API that clusterctl uses. Any agent answers read requests from its own state; the coordinator first
+ * has a majority confirm that state. Only the coordinator accepts changes to the cluster state. No method blocks,
+ * except that {@link RecoveryCalls} accesses the disk while there is no Raft leader.
  */
 public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplBase implements AutoCloseable {
     private final ApiIdentity identity;
@@ -175,7 +176,10 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.answers = new StatusAnswer(identity.cluster());
     }
 
-    /** What its answers are made of, for whoever must not disagree with them. */
+    /**
+     * Returns the source of the cluster views behind this service's responses, so that other components can report the
+     * same state.
+     */
     public ClusterViews views() {
         return views;
     }
@@ -392,7 +396,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         backupCalls.run(request, reply);
     }
 
-    /** Stops telling of switchovers. Idempotent. */
+    /** Stops streaming the progress of switchovers. This method is idempotent. */
     @Override
     public void close() {
         switchoverCalls.close();

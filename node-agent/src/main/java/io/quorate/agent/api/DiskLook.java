@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How much is free where this node writes. Blocks while a disk hangs. */
+/** Measures the free space on the volumes that this node writes to. The measurement blocks while a disk hangs. */
 final class DiskLook {
     private final AgentConfig config;
 
@@ -29,7 +29,11 @@ final class DiskLook {
 
     private record Place(String use, Path path, long leastBytes) {}
 
-    /** @throws IOException if a file system does not say; the message names the directory */
+    /**
+     * Returns the free and total space of each volume.
+     *
+     * @throws IOException if a file system cannot be queried; the message names the directory
+     */
     List<DiskFigures> take() throws IOException {
         List<DiskFigures> disks = new ArrayList<>();
         for (Place place : places()) {

@@ -37,7 +37,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Who belongs to the cluster, as operators change it, and what a node is told that was added. Answered by the coordinator; never blocks. */
+/**
+ * Handles the API calls with which operators change the cluster membership and with which an added node joins. Only the
+ * coordinator accepts these calls. The methods never block.
+ */
 final class MemberCalls {
     private final ApiIdentity identity;
     private final ClusterViews views;
@@ -57,7 +60,7 @@ final class MemberCalls {
         Member member = member(request.getMember(), state.lastRaftIncarnation() + 1);
         if (request.getNeedsInvitation()) {
             requireTls();
-            // Tried, and given to nobody.
+            // Check that a join token can be created. This token is discarded.
             newcomers.invite(member.id(), MemberLife.of(member, state));
         }
         Optional<NodeId> leaving = RequestChecks.node("in_place_of", request.getInPlaceOf());
@@ -85,7 +88,7 @@ final class MemberCalls {
                 new ChangeMember(change(node, request), RequestChecks.requestedBy(request.getRequestedBy()));
         if (!request.getFewStandbys()) {
             MemberPreflight.check(views.now(), command.change()).ifPresent(refusal -> {
-                throw Refusals.refused(refusal + " (--few-standbys accepts that)");
+                throw Refusals.refused(refusal + " (use --few-standbys to proceed anyway)");
             });
         }
         return request.getDryRun()
@@ -101,7 +104,7 @@ final class MemberCalls {
             throw Refusals.invalid(String.valueOf(wrong.getMessage()));
         }
         if (change.isNone()) {
-            throw Refusals.invalid("nothing to change of " + node + ": expected " + Member.Change.CHOICE);
+            throw Refusals.invalid("no change was specified for " + node + ": specify " + Member.Change.CHOICE);
         }
         return change;
     }
@@ -112,7 +115,10 @@ final class MemberCalls {
         return reply.build();
     }
 
-    /** Nobody has to remember an invitation: it is good for a member until that has joined. */
+    /**
+     * Creates a join token for a member. The token does not have to be stored, because it is valid until that member
+     * has joined.
+     */
     CompletableFuture<InviteMemberReply> invite(InviteMemberRequest request) {
         commands.requireCoordinator();
         requireTls();
@@ -127,29 +133,32 @@ final class MemberCalls {
                             .map(Member::apiAddress)
                             .orElse(""))
                     .build();
-            commands.noteOrder("invites the machine of " + member.id(), requestedBy);
+            commands.noteOrder("created a join token for " + member.id(), requestedBy);
             return reply;
         });
     }
 
-    /** Until a change to TLS has ended, plaintext may order everything else; but secrets stay good for longer. */
+    /**
+     * Rejects a call that was not authenticated with TLS. During the migration to TLS, all other requests are accepted
+     * over plaintext, but secrets remain valid after the migration has finished.
+     */
     private static void requireTls() {
         if (CallerGate.caller().isEmpty()) {
             throw Refusals.refused(
-                    "an invitation leads to the cluster's secrets, and is given by TLS only: finish the change"
-                            + " to TLS first ('clusterctl status' names who is left), then name a file with --access, or ask on a node."
-                            + " Without TLS a member is added by --raft, --api and --postgres; its machine gets the agent's file and"
-                            + " the secrets from you, and runs 'quorate-agent join --endpoints'");
+                    "a join token gives access to the cluster's secrets and is issued only over TLS. Finish the migration to TLS first ('clusterctl status' lists the remaining nodes), then pass a client certificate file with --access, or run the command on a node. To add a member without TLS, specify --raft, --api and --postgres, copy the agent configuration file and the secrets to the new machine, and run 'quorate-agent join --endpoints' there");
         }
     }
 
-    /** A majority confirms first that this node still coordinates: it may have been replaced since. */
+    /**
+     * Returns what an added node needs to join. A majority first confirms that this node is still the coordinator,
+     * because it may have been replaced.
+     */
     CompletableFuture<JoinReply> join(JoinRequest request) {
         commands.requireCoordinator();
         Optional<Invitation> invited = Newcomers.invitation();
         if (invited.isEmpty() && !request.getCluster().equals(identity.cluster())) {
             throw Refusals.invalid(
-                    "cluster is '" + request.getCluster() + "': this is a node of '" + identity.cluster() + "'");
+                    "invalid value \"" + request.getCluster() + "\" for cluster: expected \"" + identity.cluster() + "\", the cluster of this node");
         }
         String node = invited.map(shown -> shown.node().name()).orElse(request.getNode());
         Optional<Equipment.Builder> secrets = invited.map(unused -> newcomers.secrets());
@@ -161,41 +170,40 @@ final class MemberCalls {
                     .setRecoveryOrder(newcomers.recoveryOrder());
             if (secrets.isPresent()) {
                 reply.setEquipment(Newcomers.with(secrets.get(), state.members().values()));
-                commands.noteOrder("gives the cluster's secrets to the machine of " + node, node + " (invited)");
+                commands.noteOrder("sent the cluster's secrets to joining node " + node, node + " (invited)");
             }
             return reply.build();
         });
     }
 
-    /** Whoever was invited as a former life of the member, and has got the secrets then, gets no more by it. */
+    /**
+     * Rejects a join token that was issued for an earlier incarnation of the member, so that the machine that used it
+     * cannot fetch the secrets again.
+     */
     private static void requirePresent(Invitation shown, MemberLife life) {
         if (!shown.life().equals(life)) {
-            throw Refusals.refused("the invitation for " + shown.node() + " was made before " + shown.node()
-                    + " was taken in anew: 'clusterctl member invite " + shown.node() + "' prints a new one");
+            throw Refusals.refused("the join token for " + shown.node() + " was issued before the member was added again: run 'clusterctl member invite " + shown.node() + "' to get a new token");
         }
     }
 
-    /** A member that has not joined yet. */
+    /**
+     * Returns the member with the given name, and rejects the call unless that member was added and has not joined yet.
+     */
     private Member joining(ClusterState state, String name) {
         Member member = RequestChecks.node("node", name)
                 .flatMap(node -> Optional.ofNullable(state.members().get(node)))
                 .orElseThrow(() -> Refusals.refused(
-                        name + " has not been added to the cluster: do that first, with 'clusterctl member add " + name
-                                + "'"));
+                        name + " has not been added to the cluster: run 'clusterctl member add " + name + "' first"));
         if (member.raftIncarnation() == Member.FIRST_INCARNATION) {
-            throw Refusals.refused(member.id()
-                    + " belongs to the cluster from its beginning on. If its disks are lost: 'clusterctl member replace "
-                    + member.id() + "' takes it in anew");
+            throw Refusals.refused(member.id() + " is an initial member of the cluster and cannot join. If it has lost its disks, run 'clusterctl member replace " + member.id() + "' to add it again");
         }
         if (commands.isVoter(member)) {
-            throw Refusals.refused(member.id()
-                    + " has joined already. If its disks, or its Raft log, are lost since, what it has voted"
-                    + " for is forgotten: 'clusterctl member replace " + member.id() + "' takes it in anew");
+            throw Refusals.refused(member.id() + " has already joined. If it has since lost its disks or its Raft log, and with them its Raft votes, run 'clusterctl member replace " + member.id() + "' to add it again");
         }
         return member;
     }
 
-    /** What the log would answer now. */
+    /** Applies the command to a copy of the current state without proposing it, for a dry run. */
     private <T> CompletableFuture<T> tried(ClusterCommand command, Function<ClusterState, T> reply) {
         return confirmed().thenApply(state -> {
             Transition transition = ClusterStateMachine.apply(state, command);
@@ -210,7 +218,7 @@ final class MemberCalls {
         return commands.requireConfirmed().thenApply(unused -> views.now().state());
     }
 
-    /** As it is written everywhere else, whatever was typed. */
+    /** Builds the member from the request, with its addresses in normalized form. */
     private static Member member(io.quorate.proto.v1.Member message, int incarnation) {
         boolean isWitness = message.getKind() == MemberKind.MEMBER_KIND_WITNESS;
         io.quorate.proto.v1.Member.Builder member = message.toBuilder()

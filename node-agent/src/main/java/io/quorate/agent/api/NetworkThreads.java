@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads on which one gRPC server accepts, reads and writes. They are its own, because only their end gives the address back for
- * certain: the JDK closes a listening socket no sooner than the selector it is registered with selects once more, and gRPC calls its
- * server terminated before that. Whoever listens on the address next in the meantime finds it in use.
+ * Owns the threads on which one gRPC server accepts connections, reads and writes. Each server has its own threads,
+ * because only stopping them reliably frees the address: the JDK closes a listening socket only when its selector runs
+ * again, and gRPC reports termination before that. A server that bound the address in between would find it in use.
  */
 public final class NetworkThreads {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkThreads.class);
@@ -22,7 +22,7 @@ public final class NetworkThreads {
 
     private final NioEventLoopGroup group = new NioEventLoopGroup(THREADS, new DefaultThreadFactory("network", true));
 
-    /** A server that listens on this address; to be made once. */
+    /** Returns a builder for a server that listens on the given address. Build only one server per instance. */
     public NettyServerBuilder builder(InetSocketAddress address) {
         return NettyServerBuilder.forAddress(address)
                 .channelType(NioServerSocketChannel.class)
@@ -31,10 +31,10 @@ public final class NetworkThreads {
     }
 
     /**
-     * Waits for the end of a server that has been told to end, then ends the threads: the address is free when it returns, unless it
-     * logs a warning. Idempotent; waits at most twice the limit.
+     * Waits for a server that is shutting down to terminate, and then stops the threads. The address is free when this
+     * method returns, unless it logs a warning. This method is idempotent and waits at most twice the limit.
      *
-     * @throws InterruptedException at once; the threads end nevertheless
+     * @throws InterruptedException as soon as the caller is interrupted; the threads are stopped anyway
      */
     public void awaitEnd(Server server, Duration limit) throws InterruptedException {
         try {
@@ -49,8 +49,8 @@ public final class NetworkThreads {
         }
     }
 
-    /** Does not wait. For a server that could not listen. */
-    @SuppressWarnings("FutureReturnValueIgnored") // Who wants to know asks the group itself.
+    /** Stops the threads without waiting. This is used directly when a server could not start listening. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Callers that need to wait use the group's termination future.
     public void end() {
         group.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
@@ -58,7 +58,6 @@ public final class NetworkThreads {
     private static void warn(Server server, String what, Duration limit) {
         LOG.atWarn()
                 .addKeyValue("operation", "close")
-                .log(what + " on port " + server.getPort() + " did not end within " + limit.toMillis()
-                        + " ms; the port may stay in use until this process ends");
+                .log(what + " on port " + server.getPort() + " did not terminate within " + limit.toMillis() + " ms; the port may stay in use until this process exits");
     }
 }

@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Invites machines, and gives them what makes nodes of them: this node's own secrets, read when somebody asks who is invited. */
+/**
+ * Issues join tokens and provides the secrets and settings that a joining node needs. The secrets are read from this
+ * node's own files when a caller presents a join token.
+ */
 public final class Newcomers {
     private final String cluster;
     private final NodeId node;
@@ -34,7 +37,12 @@ public final class Newcomers {
     private final String recoveryOrder;
     private final InstantSource clock;
 
-    /** @param recoveryOrder the order that made this Raft group; empty for the group of the founding */
+    /**
+     * Creates the provisioner from the agent configuration.
+     *
+     * @param recoveryOrder the quorum recovery plan that created this Raft group; empty for the group created at
+     *     bootstrap
+     */
     public Newcomers(AgentConfig config, String recoveryOrder) {
         this(
                 config.cluster(),
@@ -64,14 +72,19 @@ public final class Newcomers {
         return recoveryOrder;
     }
 
-    /** What the call that is being answered on this thread is made with; empty when that is a certificate, or nothing. */
+    /**
+     * Returns the join token with which the current thread's call was authenticated. Returns empty if the call used a
+     * certificate or no credentials.
+     */
     public static Optional<Invitation> invitation() {
         return CallerGate.invitation();
     }
 
     /**
-     * @param life that the guest is recorded with
-     * @throws io.grpc.StatusRuntimeException where the authority's key is not
+     * Creates a join token for a node.
+     *
+     * @param life the incarnation with which the node is recorded as a member
+     * @throws io.grpc.StatusRuntimeException if this node does not have the key of the certificate authority
      */
     Invitation invite(NodeId guest, MemberLife life) {
         try {
@@ -82,9 +95,10 @@ public final class Newcomers {
     }
 
     /**
-     * For who has an {@link #invitation} only. The members are still missing.
+     * Returns the cluster's secrets and shared settings, without the member list. Call this method only for a caller
+     * that has presented a {@linkplain #invitation join token}.
      *
-     * @throws io.grpc.StatusRuntimeException if a secret is not here
+     * @throws io.grpc.StatusRuntimeException if a secret is missing on this node
      */
     public Equipment.Builder secrets() {
         Equipment.Builder equipment = Equipment.newBuilder().setCluster(cluster).putAllSettings(settings);
@@ -94,8 +108,7 @@ public final class Newcomers {
             try {
                 equipment.putSecrets(name, ByteString.copyFrom(Files.readAllBytes(secrets.resolve(name))));
             } catch (IOException e) {
-                throw lacking(secrets.resolve(name) + " cannot be read ("
-                        + e.getClass().getSimpleName() + ")");
+                throw lacking("could not read file \"" + secrets.resolve(name) + "\": " + e.getClass().getSimpleName());
             }
         }
         return equipment;

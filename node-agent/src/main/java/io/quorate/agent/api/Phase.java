@@ -1,4 +1,4 @@
 package io.quorate.agent.api;
 
-/** One step of a switchover, as an operator is told of it. */
+/** One step of a switchover, as reported to the operator. */
 record Phase(String name, String detail) {}

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a survivor of a lost majority is asked and told while its agent runs. Reads and writes this node's disk on the thread of the call,
- * one call at a time, and nothing at all while somebody leads.
+ * Handles the quorum recovery calls on a surviving node whose agent is running. The calls access this node's disk on
+ * the calling thread, one at a time, and are rejected while there is a Raft leader.
  */
 public final class RecoveryCalls {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryCalls.class);
@@ -39,9 +39,13 @@ public final class RecoveryCalls {
     private final Consumer<String> fence;
 
     /**
-     * @param recovery number of the recovery that made the group in which this agent runs; 0 for that of the founding
-     * @param endServer ends PostgreSQL, for the rest of this agent's life; false when a process may be left
-     * @param fence ends PostgreSQL and the agent, which is started again by whoever supervises it
+     * Creates the handler for this node.
+     *
+     * @param recovery the number of the quorum recovery that created this agent's Raft group; 0 for the group created
+     *     at bootstrap
+     * @param endServer kills PostgreSQL and keeps it down for as long as this agent runs; returns false if a process
+     *     may remain
+     * @param fence kills PostgreSQL and makes the agent exit, so that its service manager restarts it
      */
     public RecoveryCalls(
             NodeId self,
@@ -58,7 +62,12 @@ public final class RecoveryCalls {
         this.fence = fence;
     }
 
-    /** @throws StatusRuntimeException the refusal */
+    /**
+     * Returns a recovery plan for the lost members: the plan that this node has already accepted but not started, or a
+     * new one.
+     *
+     * @throws StatusRuntimeException if the request is rejected
+     */
     synchronized PlanRecoveryReply plan(PlanRecoveryRequest request) {
         requireNoLeader();
         Set<NodeId> lost = nodes(request.getLostList());
@@ -103,7 +112,7 @@ public final class RecoveryCalls {
                     .addKeyValue("node", self)
                     .addKeyValue("recovery", order.number())
                     .addKeyValue("survivors", order.survivors())
-                    .log("an order of recovery was taken, given by {}", requestedBy);
+                    .log("accepted a quorum recovery plan requested by {}", requestedBy);
             return order;
         } catch (RecoveryRefusal refusal) {
             throw Refusals.refused(String.valueOf(refusal.getMessage()));
@@ -111,8 +120,9 @@ public final class RecoveryCalls {
     }
 
     /**
-     * A holder may write until its lease ends, and in a pause for ever: nobody of the new group waits for that. An agent that has ended its
-     * server decides nothing any more: it leaves, also when the order cannot be written.
+     * Kills PostgreSQL and then stores the recovery plan. A lease holder could otherwise write until its lease expires,
+     * or indefinitely while the cluster is paused, and the new Raft group does not wait for that. An agent that has
+     * killed its server makes no more decisions, so it exits even if the plan cannot be stored.
      */
     private void endThenTake(RecoveryOrder order) throws RecoveryRefusal {
         if (order.number() <= recovery) {
@@ -123,27 +133,30 @@ public final class RecoveryCalls {
         try {
             if (!hasEnded) {
                 throw new RecoveryRefusal(
-                        "PostgreSQL of " + self + " could not be ended: end it, then give the order again");
+                        "could not kill PostgreSQL on " + self + ": stop the server manually, then submit the recovery plan again");
             }
             work.take(order);
         } catch (RecoveryRefusal | RuntimeException failed) {
-            fence.accept("an order of recovery could not be taken: " + failed.getMessage());
+            fence.accept("could not accept the quorum recovery plan: " + failed.getMessage());
             throw failed;
         }
     }
 
-    /** Whoever runs in the group of that order already has carried it out. */
+    /**
+     * Makes the agent exit so that its next start executes the plan. An agent that already runs in the plan's Raft
+     * group has executed it and keeps running.
+     */
     private void leaveFor(RecoveryOrder order) {
         if (order.number() > recovery) {
-            fence.accept("the next start carries out the order of recovery " + order.number());
+            fence.accept("the next start of the agent will perform quorum recovery " + order.number());
         }
     }
 
     private void requireNoLeader() {
         Optional<NodeId> leader = log.leadership().leader();
         if (leader.isPresent()) {
-            String found = leader.get().equals(self) ? "this node leads" : "this node still follows " + leader.get();
-            throw Refusals.refused(found + ": the quorum works, there is nothing to recover");
+            String found = leader.get().equals(self) ? "this node is the Raft leader" : "this node still follows Raft leader " + leader.get();
+            throw Refusals.refused(found + ": the cluster has a quorum, so no recovery is needed");
         }
     }
 
@@ -153,7 +166,7 @@ public final class RecoveryCalls {
             try {
                 nodes.add(new NodeId(name));
             } catch (IllegalArgumentException e) {
-                throw Refusals.invalid("lost: " + e.getMessage());
+                throw Refusals.invalid("invalid list of lost nodes: " + e.getMessage());
             }
         }
         return nodes;

@@ -21,7 +21,10 @@ import io.quorate.proto.v1.ReleaseRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Gives the cluster back to its owner, or takes that back. Answered by the coordinator. */
+/**
+ * Handles the API call that detaches the cluster from Quorate or cancels a detach. Only the coordinator accepts this
+ * call.
+ */
 final class ReleaseCalls {
     private final ClusterViews views;
     private final OperatorCommands commands;
@@ -59,7 +62,10 @@ final class ReleaseCalls {
         return new ReleaseCluster(lease.holder(), lease.epoch(), requestedBy);
     }
 
-    /** What the log would answer now: also that an agent is too old for it. */
+    /**
+     * Applies the command to a copy of the current state, for a dry run. This also detects that an agent is too old to
+     * support the command.
+     */
     private ClusterState tried(ReleaseCluster command) {
         Transition transition = ClusterStateMachine.apply(views.now().state(), command);
         transition.rejection().ifPresent(rejection -> {

@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** What operators ask of this node's own PostgreSQL, whoever coordinates. Never blocks. */
+/**
+ * Handles operator requests for this node's own PostgreSQL server. Any agent accepts them, whether or not it is the
+ * coordinator. The methods never block.
+ */
 final class ServerCalls {
     private final NodeId self;
     private final ClusterViews views;
@@ -46,7 +49,7 @@ final class ServerCalls {
     CompletableFuture<ReloadServerReply> reload(ReloadServerRequest request) {
         String requestedBy = RequestChecks.requestedBy(request.getRequestedBy());
         Refusals.require(new Server(views.now(), self).refusal().stream().toList());
-        commands.noteOrder("has PostgreSQL read its configuration again", requestedBy);
+        commands.noteOrder("reloading the PostgreSQL configuration", requestedBy);
         return done(ServerRequest.RELOAD)
                 .thenApply(waiting -> ReloadServerReply.newBuilder()
                         .addAllPendingRestarts(
@@ -62,7 +65,7 @@ final class ServerCalls {
         if (request.getDryRun()) {
             return CompletableFuture.completedFuture(RestartServerReply.getDefaultInstance());
         }
-        commands.noteOrder("restarts PostgreSQL", requestedBy);
+        commands.noteOrder("restarting PostgreSQL", requestedBy);
         return done(ServerRequest.RESTART).thenApply(waiting -> RestartServerReply.getDefaultInstance());
     }
 
@@ -80,7 +83,7 @@ final class ServerCalls {
         if (request.getDryRun()) {
             return CompletableFuture.completedFuture(reply);
         }
-        commands.noteOrder("puts its data aside, to clone the primary's", requestedBy);
+        commands.noteOrder("rebuilding this standby from the primary; the old data directory is retained", requestedBy);
         return done(ServerRequest.REINIT).thenApply(begun -> reply);
     }
 

@@ -8,22 +8,30 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A look that may hang: on a thread of its own, one at a time. Who asks while one is under way gets what that one finds. Thread-safe.
+ * Runs a probe that may hang on its own thread, at most once at a time. Callers that arrive while the probe is running
+ * share its result. This class is thread-safe.
  *
- * @param <T> what it finds
+ * @param <T> the type of the probe's result
  */
 final class SharedLook<T> {
     private final String thread;
     private final Callable<T> look;
     private @Nullable CompletableFuture<T> last;
 
-    /** @param thread the name of the thread that it runs on */
+    /**
+     * Creates a shared probe.
+     *
+     * @param thread the name of the thread that runs the probe
+     */
     SharedLook(String thread, Callable<T> look) {
         this.thread = thread;
         this.look = look;
     }
 
-    /** Fails with what the look failed with, or with a TimeoutException; the look itself goes on then. */
+    /**
+     * Returns the result of the running probe, or starts a new one. The future fails with the probe's exception, or
+     * with a TimeoutException. After a timeout the probe keeps running.
+     */
     synchronized CompletableFuture<T> ask(Duration limit) {
         CompletableFuture<T> answer = last;
         if (answer == null || answer.isDone()) {
@@ -46,8 +54,8 @@ final class SharedLook<T> {
         } catch (Exception failure) {
             answer.completeExceptionally(failure);
         } finally {
-            // After an error of the JVM: else nobody could look any more.
-            answer.completeExceptionally(new IllegalStateException("the look broke off"));
+            // Complete the future even after a JVM error, because otherwise no new probe could ever start.
+            answer.completeExceptionally(new IllegalStateException("the check was aborted by an unexpected error"));
         }
     }
 }

@@ -30,11 +30,18 @@ import io.quorate.proto.v1.Problem;
 import io.quorate.proto.v1.SettingsHistory;
 import io.quorate.proto.v1.StatusSource;
 
-/** Builds the answers to "how is the cluster" out of a view. Pure. */
+/**
+ * Builds the responses to status, history, event and settings requests from a view of the cluster. This class has no
+ * side effects.
+ */
 public final class StatusAnswer {
     private final String configuredCluster;
 
-    /** @param configuredCluster the name to give before the cluster is founded */
+    /**
+     * Creates the response builder.
+     *
+     * @param configuredCluster the cluster name to report before the cluster is created
+     */
     public StatusAnswer(String configuredCluster) {
         this.configuredCluster = configuredCluster;
     }
@@ -75,7 +82,11 @@ public final class StatusAnswer {
         return history.build();
     }
 
-    /** @param after number of the last decision that the caller knows */
+    /**
+     * Returns the events that the caller has not seen yet.
+     *
+     * @param after the number of the last event that the caller has seen
+     */
     DecisionLog decisions(ClusterView view, AnswerSource vantage, long after) {
         DecisionLog.Builder answer =
                 DecisionLog.newBuilder().setCluster(name(view.state())).setSource(source(vantage));
@@ -115,7 +126,10 @@ public final class StatusAnswer {
         return vantage.isConfirmed() ? StatusSource.STATUS_SOURCE_QUORUM : StatusSource.STATUS_SOURCE_PARTIAL;
     }
 
-    /** An agent that can be asked has to say so itself: it may have an operation to end. */
+    /**
+     * Returns true if the node is in maintenance mode. A reachable agent must confirm this itself, because it may still
+     * have to finish an operation.
+     */
     private static boolean isInMaintenance(ClusterView view, NodeId node) {
         return view.state().isInMaintenance(node)
                 && view.fresh(node).map(NodeStatus::isInMaintenance).orElse(true);

@@ -3,12 +3,12 @@ package io.quorate.agent.api;
 import java.time.Duration;
 
 /**
- * How a switchover is watched.
+ * The timing with which the progress of a switchover is streamed to the caller.
  *
- * @param look interval between two looks at the cluster
- * @param overall after this the caller learns that the outcome is not known
- * @param following how long what a switchover promises besides another primary is waited for after it has succeeded, if the caller does not
- *     say how long it waits
+ * @param look the interval at which the cluster state is polled
+ * @param overall the time after which the outcome is reported as unknown
+ * @param following how long to wait after a successful switchover for its remaining effects, such as the standbys
+ *     following the new primary, unless the caller specifies a timeout
  */
 public record StreamTiming(Duration look, Duration overall, Duration following) {
     public static final StreamTiming DEFAULT =

@@ -28,7 +28,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/** Begins a change of the primary on request, or only says whether it could, and lets a stream tell of it. */
+/**
+ * Handles the API calls for a switchover or manual failover. It starts the operation and streams its progress, or in a
+ * dry run only reports whether the operation is possible.
+ */
 final class SwitchoverCalls implements AutoCloseable {
     private final ClusterViews views;
     private final OperatorCommands commands;
@@ -71,7 +74,7 @@ final class SwitchoverCalls implements AutoCloseable {
             StreamObserver<SwitchoverProgress> reply,
             Function<ClusterView, Preflight> preflight) {
         var caller = (ServerCallStreamObserver<SwitchoverProgress>) reply;
-        // The switchover goes on without its caller; the stream notices by itself.
+        // The switchover continues if the caller disconnects. The stream detects the cancellation itself.
         caller.setOnCancelHandler(() -> {});
         try {
             commands.requireCoordinator();

@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads the phases of one switchover out of successive views of the cluster. Each phase is told once; what a view skipped is told
- * with what followed. Confined to one thread; no clock, no IO.
+ * Derives the phases of one switchover from successive views of the cluster. Each phase is reported once, and a phase
+ * that fell between two views is reported together with the next one. This class is confined to one thread and uses no
+ * clock or I/O.
  */
 final class SwitchoverStory {
     private enum Step {
@@ -37,13 +38,17 @@ final class SwitchoverStory {
     private String lastOperation = "";
     private boolean hasLeaseExpired;
 
-    /** @param before epoch of the last grant when the switchover began */
+    /**
+     * Creates a tracker for one switchover.
+     *
+     * @param before the epoch of the last grant when the switchover started
+     */
     SwitchoverStory(Switchover switchover, Epoch before) {
         this.switchover = switchover;
         this.before = before;
     }
 
-    /** The phases that have become visible since the last view. */
+    /** Returns the phases that have been reached since the previous view. */
     List<Phase> read(ClusterView view) {
         List<Phase> news = new ArrayList<>();
         stopping(view).ifPresent(news::add);
@@ -59,12 +64,15 @@ final class SwitchoverStory {
         return news;
     }
 
-    /** How the switchover ended; empty while it has not. */
+    /** Returns the result of the switchover, or empty while it is still in progress. */
     Optional<FinishedSwitchover> ending(ClusterView view) {
         return view.state().lastSwitchover().filter(last -> last.switchover().id() == switchover.id());
     }
 
-    /** Describes the ending. An old primary that could not renew its lease often could not record that as the reason either. */
+    /**
+     * Describes the result. It adds that the lease expired where necessary, because an old primary that could not renew
+     * its lease often could not record that reason either.
+     */
     String outcome(FinishedSwitchover ending) {
         return hasLeaseExpired && !LegacyText.hasLeaseExpired(ending.detail())
                 ? ending.detail() + "; the lease of "
@@ -73,13 +81,16 @@ final class SwitchoverStory {
                 : ending.detail();
     }
 
-    /** Returns the primary after the ending. The Raft log names the old primary for a few seconds after its lease has expired locally. */
+    /**
+     * Returns the primary after the switchover has finished. A fenced old primary is excluded, because the Raft log
+     * still names it for a few seconds after its lease has expired locally.
+     */
     Optional<NodeId> primaryAfter(ClusterView view, FinishedSwitchover ending) {
         boolean isFenced = LegacyText.hasLeaseExpired(ending.detail());
         return primary(view).filter(node -> !(isFenced && isHeldAsBefore(view, node)));
     }
 
-    /** A later switchover has ended: how this one did is not recorded any more. */
+    /** Returns true if a later switchover has finished, so that the result of this one is no longer recorded. */
     boolean isForgotten(ClusterView view) {
         return view.state()
                 .lastSwitchover()
@@ -87,7 +98,7 @@ final class SwitchoverStory {
                 .isPresent();
     }
 
-    /** Who has been promoted and holds the lease. */
+    /** Returns the node that holds the lease and has been promoted. */
     static Optional<NodeId> primary(ClusterView view) {
         return view.state().primary().map(Promotion::holder);
     }
@@ -98,7 +109,10 @@ final class SwitchoverStory {
         }
     }
 
-    /** What the old primary says that it is doing, as long as it holds the lease. */
+    /**
+     * Returns the old primary's current operation as a phase, if that node still holds the lease and the operation has
+     * changed.
+     */
     private Optional<Phase> stopping(ClusterView view) {
         Optional<NodeId> old = switchover.from().filter(from -> isHeldAsBefore(view, from));
         String operation = old.flatMap(view::fresh)
@@ -136,14 +150,13 @@ final class SwitchoverStory {
         String end = vacancy.position()
                 .map(position -> vacancy.positionIsFinal()
                         ? ", its WAL ends at " + position
-                        : ", its WAL was last seen at " + position)
+                        : ", its last known WAL position is " + position)
                 .orElse("");
-        return vacancy.lastHolder() + (vacancy.released() ? " gave up" : " let expire") + " the lease of epoch "
-                + vacancy.epoch() + end;
+        return vacancy.lastHolder() + (vacancy.released() ? " released" : " failed to renew") + " the lease of epoch " + vacancy.epoch() + end;
     }
 
     private Optional<Phase> granted(ClusterView view) {
-        return newLease(view).map(lease -> new Phase("granted", "epoch " + lease.epoch() + " to " + lease.holder()));
+        return newLease(view).map(lease -> new Phase("granted", "the lease of epoch " + lease.epoch() + " was granted to " + lease.holder()));
     }
 
     private Optional<Phase> promoted(ClusterView view) {
@@ -152,8 +165,7 @@ final class SwitchoverStory {
                 .filter(promotion -> promotion.epoch().compareTo(before) > 0)
                 .map(promotion -> new Phase(
                         "promoted",
-                        promotion.holder() + " writes on timeline " + promotion.timeline() + ", forked at "
-                                + promotion.forkLsn()));
+                        promotion.holder() + " was promoted to timeline " + promotion.timeline() + " at " + promotion.forkLsn()));
     }
 
     private Optional<Phase> following(ClusterView view) {
@@ -167,7 +179,7 @@ final class SwitchoverStory {
                 .filter(status -> status.role() == NodeRole.STANDBY
                         && status.state() == NodeState.STREAMING
                         && status.upstream().equals(primary))
-                .map(status -> new Phase("following", status.node() + " streams from " + primary.get()));
+                .map(status -> new Phase("following", status.node() + " is streaming from " + primary.get()));
     }
 
     private Optional<Lease> newLease(ClusterView view) {

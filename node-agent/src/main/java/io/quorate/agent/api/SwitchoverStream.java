@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells one caller of one switchover until it has ended. It only watches: when the caller goes away, or the deadline passes, the
- * switchover itself goes on. Everything is sent from one thread.
+ * Streams the progress of one switchover to one caller until the switchover finishes. The stream only observes: the
+ * switchover continues if the caller disconnects or the deadline passes. All messages are sent from one thread.
  */
 final class SwitchoverStream {
     private static final Logger LOG = LoggerFactory.getLogger(SwitchoverStream.class);
@@ -35,16 +35,22 @@ final class SwitchoverStream {
     private static final Duration USUAL = Duration.ofSeconds(3);
     private static final Duration BETWEEN_REPORTS = Duration.ofSeconds(5);
 
-    /** A later deadline is that of a caller who waits for as long as there is progress. {@code --timeout} is at most an hour. */
+    /**
+     * A call deadline further away than this means that the caller waits for as long as there is progress.
+     * {@code --timeout} is at most one hour.
+     */
     private static final Duration OPEN_ENDED = Duration.ofDays(1);
 
-    /** How long such a caller waits for the standbys after the new primary is up. It gives up after two minutes without progress. */
+    /**
+     * How long to wait for the standbys after the new primary is up, if the caller has no fixed timeout. Such a caller
+     * gives up after two minutes without progress.
+     */
     private static final Duration OPEN_ENDED_FOLLOWING = Duration.ofSeconds(100);
 
-    /** For the last message to arrive before the caller's time is over. */
+    /** The time reserved for the last message to reach the caller before its deadline. */
     private static final long ON_THE_WAY_MS = 2_000;
 
-    /** Of the call in which this is made. */
+    /** The deadline of the gRPC call during which this object is created. */
     private final Optional<Deadline> callersEnd =
             Optional.ofNullable(Context.current().getDeadline());
 
@@ -79,7 +85,7 @@ final class SwitchoverStream {
         this.startedAt = nanoTime.getAsLong();
     }
 
-    /** Begins with a first message, then looks at the cluster on the given thread. */
+    /** Sends the first message, and then polls the cluster state on the given thread. */
     void start(ScheduledExecutorService thread, Phase first) {
         send(first);
         looks.set(thread.scheduleWithFixedDelay(this::look, 0, timing.look().toMillis(), TimeUnit.MILLISECONDS));
@@ -99,7 +105,7 @@ final class SwitchoverStream {
             LOG.atError()
                     .setCause(e)
                     .addKeyValue("operation", "watch switchover")
-                    .log("stopped telling a caller of it");
+                    .log("could not report switchover progress to the client");
             caller.onError(ErrorBarrier.INTERNAL.asRuntimeException());
             stop();
         }
@@ -126,10 +132,9 @@ final class SwitchoverStream {
         if (ending.isPresent()) {
             endIfOver(view, ending.get());
         } else if (story.isForgotten(view)) {
-            fail("another switchover has followed: see clusterctl history");
+            fail("a later switchover has finished in the meantime: see 'clusterctl history'");
         } else if (elapsed().minus(lastProgress).compareTo(timing.overall()) >= 0) {
-            fail("the switchover has not ended within " + Wording.seconds(timing.overall())
-                    + ": see clusterctl status");
+            fail("the switchover did not finish within " + Wording.seconds(timing.overall()) + ": see 'clusterctl status'");
         }
     }
 
@@ -167,7 +172,7 @@ final class SwitchoverStream {
                 .orElseGet(() -> since.compareTo(timing.following()) < 0);
     }
 
-    /** What takes longer than usual. */
+    /** Reports what the switchover is still waiting for, if the wait is longer than usual and the text has changed. */
     private void tellOnce(Duration since, String missing) {
         if (since.compareTo(USUAL) > 0 && !missing.equals(lastMissing)) {
             lastMissing = missing;

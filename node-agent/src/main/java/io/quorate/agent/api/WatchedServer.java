@@ -9,16 +9,21 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * What a node with a PostgreSQL has to be watched, besides its disks. The first two may block.
+ * The sources of monitoring data on a node that runs PostgreSQL, apart from disk usage. {@code workingGuards} and
+ * {@code figures} may block.
  *
- * @param workingGuards how many of the two guards work
- * @param load how the server's load can affect fencing; does not block
+ * @param workingGuards returns how many of the two guards are working
+ * @param load returns how the server's load can affect fencing; does not block
  */
 public record WatchedServer(IntSupplier workingGuards, Figures figures, Supplier<Optional<LoadReport>> load) {
-    /** Asks PostgreSQL. */
+    /** Queries PostgreSQL for its statistics. */
     @FunctionalInterface
     public interface Figures {
-        /** @throws IOException when it does not answer within the limit; the message is for people */
+        /**
+         * Returns the server's statistics.
+         *
+         * @throws IOException if the server does not respond within the limit; the message is meant for the operator
+         */
         ServerFigures ask(Duration limit) throws IOException;
     }
 }

@@ -1,9 +1,11 @@
 /**
- * What clusterctl and other clients ask of an agent, and the gRPC server that listens for them and for the other agents.
+ * Implements the API that clusterctl and other clients use, and the gRPC server that serves both clients and other
+ * agents.
  *
- * <p>What is answered is decided by {@code decision.operator} over one {@link io.quorate.agent.observation.ClusterView}; what is changed is proposed to the
- * log like everything else, except that an agent leaves for an order of recovery, when there is no log to propose to
- * ({@link io.quorate.agent.api.RecoveryCalls}). Nothing here acts on PostgreSQL. Start reading at {@link io.quorate.agent.api.ClusterService}.
+ * <p>Responses are computed by {@code decision.operator} from one {@link io.quorate.agent.observation.ClusterView}.
+ * Changes are proposed to the Raft log like any other command. The exception is quorum recovery, where there is no
+ * working Raft log and the agent exits to execute the plan ({@link io.quorate.agent.api.RecoveryCalls}). Nothing in
+ * this package acts on PostgreSQL. Start reading at {@link io.quorate.agent.api.ClusterService}.
  */
 @NullMarked
 package io.quorate.agent.api;

@@ -3,18 +3,20 @@ package io.quorate.agent.backup;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Notices an archiver that does not get past a file. Used by one thread at a time. */
+/** Detects that the WAL archiver is stuck on one file. This class is not thread-safe. */
 final class ArchiveWait {
-    /** PostgreSQL has tried it several times by then. */
+    /** The time after which the archiver counts as stuck. PostgreSQL has retried the file several times by then. */
     private static final Duration STUCK = Duration.ofMinutes(1);
 
     private Optional<String> first = Optional.empty();
     private long since;
 
     /**
-     * @param waiting the file that the archiver is at now; empty when none waits
-     * @param now nanoseconds of a monotonic clock
-     * @return for people, when it is stuck
+     * Records which file is next to be archived.
+     *
+     * @param waiting the oldest file that is waiting to be archived; empty if there is none
+     * @param now the current time of a monotonic clock, in nanoseconds
+     * @return a message for the operator if the archiver is stuck
      */
     Optional<String> see(Optional<String> waiting, long now) {
         if (!waiting.equals(first)) {
@@ -23,6 +25,6 @@ final class ArchiveWait {
         }
         Duration waited = Duration.ofNanos(now - since);
         return first.filter(name -> waited.compareTo(STUCK) >= 0)
-                .map(name -> name + " has waited for " + waited.toMinutes() + " min");
+                .map(name -> name + " has been waiting to be archived for " + waited.toMinutes() + " min");
     }
 }

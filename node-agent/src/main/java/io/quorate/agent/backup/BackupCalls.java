@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The cluster's backups, on request. Never blocks. */
+/** Handles the API calls that list, create and verify the cluster's backups. The methods never block. */
 public final class BackupCalls {
     private static final Set<String> TYPES = Set.of("full", "diff", "incr");
 
@@ -75,10 +75,10 @@ public final class BackupCalls {
             String name = RequestChecks.requestedBy(request.getRequestedBy());
             String type = request.getType().isEmpty() ? "incr" : request.getType();
             if (!TYPES.contains(type)) {
-                throw Refusals.invalid("type is '" + type + "': expected full, diff or incr");
+                throw Refusals.invalid("invalid value \"" + type + "\" for backup type: expected full, diff or incr");
             }
             if (!request.getProve() && !views.now().primary().equals(Optional.of(self))) {
-                throw Refusals.refused(self + " is not the primary: only the primary's data are backed up");
+                throw Refusals.refused(self + " is not the primary: backups are taken only on the primary");
             }
             CompletableFuture<Void> unused = start(request, type, name, caller::tell)
                     .thenAccept(result -> {
@@ -95,14 +95,14 @@ public final class BackupCalls {
     private CompletableFuture<ActionResult<String>> start(
             RunBackupRequest request, String type, String requester, Consumer<String> phases) {
         if (request.getProve()) {
-            commands.noteOrder("proves the newest backup", requester);
+            commands.noteOrder("started verifying the newest backup", requester);
             return withSchedule(backups -> backups.prove(phases));
         }
         if (request.getCreateStanza()) {
-            commands.noteOrder("creates the backup stanza if it is missing", requester);
+            commands.noteOrder("started creating the backup stanza, if it is missing", requester);
             return withSchedule(backups -> backups.createStanza(phases));
         }
-        commands.noteOrder("makes a backup", requester);
+        commands.noteOrder("started a backup", requester);
         return withSchedule(
                 backups -> backups.backUp(request.getOnlyIfDue() ? Optional.empty() : Optional.of(type), phases));
     }

@@ -59,10 +59,13 @@ public final class BackupSchedule implements AutoCloseable {
     private final ArchiveWait archive = new ArchiveWait();
     private final RepositoryMonitor repository;
     private final FailedVerifications failures;
-    /** The newest sound backup at the last check. A new one is a reason to repeat a failed verification at once. */
+    /**
+     * The newest valid backup at the last check. When a new backup appears, a failed verification is retried
+     * immediately.
+     */
     private Optional<String> newestBackup = Optional.empty();
 
-    /** What was learnt under other ones counts no more. */
+    /** A cache key. Cached repository state is discarded when it changes. */
     private volatile String circumstances = "";
 
     private BackupSchedule(NodeId self, ClusterLog log, StatusBoard board, ServerBackups server) {
@@ -89,27 +92,33 @@ public final class BackupSchedule implements AutoCloseable {
     }
 
     private void logFailure(Exception failure) {
-        // The data directory is out of its place during a restore or an upgrade.
+        // This is expected during a restore or an upgrade, while the data directory is temporarily moved.
         String lastFailure = failure.toString();
-        LOG.atInfo().addKeyValue("node", self).log("backups cannot be looked after now: {}", lastFailure);
+        LOG.atInfo().addKeyValue("node", self).log("could not check the backup schedule: {}", lastFailure);
     }
 
     private Duties duties() {
         return new Duties(self, log.applied().state(), board.all());
     }
 
-    /** A plan that another release has recorded, and this one does not understand, is none. */
+    /**
+     * Reads a plan from the cluster-wide parameters. A plan that another Quorate version recorded and that this version
+     * cannot parse is treated as absent.
+     */
     private <T> Optional<T> plan(Function<Map<String, String>, Optional<T>> reader) {
         try {
             return reader.apply(
                     log.applied().state().postgresSettings().settings().parameters());
         } catch (IllegalArgumentException unknown) {
-            LOG.atDebug().setCause(unknown).log("a plan is passed over");
+            LOG.atDebug().setCause(unknown).log("ignoring a backup or dump plan that this version cannot parse");
             return Optional.empty();
         }
     }
 
-    /** Ends what the proof of an earlier agent has left running. Never blocks. */
+    /**
+     * Removes old repository listings, and starts cleaning up after a verification that an earlier agent left running.
+     * This method never blocks.
+     */
     private void tidy() {
         try {
             server.removeLeftoverListings();
@@ -119,12 +128,15 @@ public final class BackupSchedule implements AutoCloseable {
         if (server.isProofLeft()) {
             boolean unused = proofs.offer(phases -> {
                 server.tidy();
-                return Optional.of("removed what an unfinished proof had left");
+                return Optional.of("cleaned up after an unfinished backup verification");
             });
         }
     }
 
-    /** Reports that backups are configured before anything else is known, so that a restart of all agents does not read as "no backups". */
+    /**
+     * Reports whether backups are configured before anything else is known, so that a restart of all agents is not
+     * shown as "no backups".
+     */
     private void announce(boolean areWanted) {
         server.report(
                 new BackupReport(
@@ -139,7 +151,7 @@ public final class BackupSchedule implements AutoCloseable {
                 List.of());
     }
 
-    /** On one thread. */
+    /** Starts the jobs that are due and publishes the backup status. Only one thread may call this method. */
     private void look() throws IOException {
         Duties duties = duties();
         Optional<BackupPlan> plan = plan(BackupPlan::of);
@@ -252,7 +264,7 @@ public final class BackupSchedule implements AutoCloseable {
                 notes);
     }
 
-    /** What the repository has, as this node sees it. */
+    /** Lists the backups in the repository, as seen from this node. */
     public CompletableFuture<ActionResult<KnownBackups>> list() {
         return withPlan(plan -> CompletableFuture.supplyAsync(() -> list(plan), asker));
     }
@@ -264,21 +276,21 @@ public final class BackupSchedule implements AutoCloseable {
             return ActionResult.failed(String.valueOf(e.getMessage()));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
-            return ActionResult.failed("the agent leaves");
+            return ActionResult.failed("the agent is shutting down");
         }
     }
 
     /**
-     * Makes a backup now.
+     * Takes a backup now.
      *
-     * @param type full, diff or incr; empty for the one that is due, if any
-     * @param phases is told how far it is
+     * @param type full, diff or incr; empty to take the backup that is due, if any
+     * @param phases receives progress messages
      */
     public CompletableFuture<ActionResult<String>> backUp(Optional<String> type, Consumer<String> phases) {
         return withPlan(plan -> backups.order(keeping(duties(), plan, type), phases));
     }
 
-    /** Creates the stanza if it does not exist. */
+    /** Creates the pgBackRest stanza if it does not exist. */
     public CompletableFuture<ActionResult<String>> createStanza(Consumer<String> phases) {
         return withPlan(plan -> backups.order(
                 unused -> {
@@ -289,7 +301,7 @@ public final class BackupSchedule implements AutoCloseable {
                 phases));
     }
 
-    /** Restores the newest one for a trial. */
+    /** Verifies the newest backup with a test restore. */
     public CompletableFuture<ActionResult<String>> prove(Consumer<String> phases) {
         return withPlan(plan -> proofs.order(proving(plan), phases));
     }
@@ -299,7 +311,7 @@ public final class BackupSchedule implements AutoCloseable {
         return plan(BackupPlan::of)
                 .map(work)
                 .orElseGet(() -> CompletableFuture.completedFuture(ActionResult.failed(
-                        "this cluster has no backups: 'clusterctl backup setup' names a repository")));
+                        "backups are not configured for this cluster: run 'clusterctl backup setup' to configure a repository")));
     }
 
     private Chore.Work keeping(Duties duties, BackupPlan plan, Optional<String> type) {

@@ -15,10 +15,13 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One kind of long work, on a thread of its own, one at a time. After each failure the schedule waits twice as long. Thread-safe. */
+/**
+ * Runs one kind of long-running work on a dedicated thread, one run at a time. After each failure, the delay before the
+ * next scheduled run doubles. This class is thread-safe.
+ */
 final class Chore implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Chore.class);
-    /** The one under way, and those that wait for it. */
+    /** The maximum number of runs, counting the active run and those that are queued behind it. */
     private static final int MOST = 3;
 
     private final String name;
@@ -33,8 +36,11 @@ final class Chore implements AutoCloseable {
     private Optional<String> phase = Optional.empty();
 
     /**
-     * @param first pause, after one failure
-     * @param untold failures in a row that are no alarm yet: work that meets a change of the primary fails once
+     * The retry policy of a job.
+     *
+     * @param first the delay after the first failure
+     * @param untold the number of consecutive failures that do not yet raise an alarm; a run that coincides with a
+     *     change of the primary fails once
      */
     record Patience(Duration first, Duration longest, int untold) {
         Duration after(int failures) {
@@ -45,11 +51,19 @@ final class Chore implements AutoCloseable {
 
     @FunctionalInterface
     interface Work {
-        /** @return what was done, for people; empty when there was nothing to do */
+        /**
+         * Performs the work.
+         *
+         * @return a description of what was done, for the operator; empty if there was nothing to do
+         */
         Optional<String> run(Consumer<String> phases) throws IOException, InterruptedException;
     }
 
-    /** @param name of its thread, and of the work for people */
+    /**
+     * Creates an idle job.
+     *
+     * @param name the name of the job's thread, which is also used in messages
+     */
     Chore(String name, Patience patience, LongSupplier nanoTime, Runnable whenEnded) {
         this.name = name;
         this.patience = patience;
@@ -58,7 +72,10 @@ final class Chore implements AutoCloseable {
         this.thread = Executors.newSingleThreadExecutor(DaemonThreads.named(name));
     }
 
-    /** For the schedule. Returns whether it is begun: not while other work is, nor soon after a failure. */
+    /**
+     * Starts a scheduled run, unless another run is active or the retry delay after a failure has not passed. Returns
+     * true if the run was started.
+     */
     synchronized boolean offer(Work work) {
         boolean isResting = failures > 0
                 && nanoTime.getAsLong() - failedAt < patience.after(failures).toNanos();
@@ -69,16 +86,15 @@ final class Chore implements AutoCloseable {
         return true;
     }
 
-    /** For people: at once, or after what is under way. */
+    /** Queues a run that an operator requested. It starts immediately, or after the active run. */
     CompletableFuture<ActionResult<String>> order(Work work, Consumer<String> phases) {
         int before = begun.getAndIncrement();
         if (before >= MOST) {
             begun.decrementAndGet();
-            return CompletableFuture.completedFuture(ActionResult.failed("a " + name + " is under way, and "
-                    + (MOST - 1) + " more wait for it: try again when they have ended"));
+            return CompletableFuture.completedFuture(ActionResult.failed("a job of type \"" + name + "\" is running, and " + (MOST - 1) + " more are queued: try again when they have finished"));
         }
         if (before > 0) {
-            phases.accept("waiting for the " + name + " that is under way");
+            phases.accept("waiting for the running job of type \"" + name + "\" to finish");
         }
         return CompletableFuture.supplyAsync(() -> run(work, phases), thread);
     }
@@ -91,12 +107,12 @@ final class Chore implements AutoCloseable {
             });
             done.ifPresent(what -> LOG.atInfo().log(what));
             forget();
-            return ActionResult.done(done.orElse("had nothing to do"));
+            return ActionResult.done(done.orElse("nothing to do"));
         } catch (IOException | RuntimeException e) {
             return ActionResult.failed(fail(e));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
-            return ActionResult.failed("the agent leaves");
+            return ActionResult.failed("the agent is shutting down");
         } finally {
             tell(Optional.empty());
             begun.decrementAndGet();
@@ -113,7 +129,7 @@ final class Chore implements AutoCloseable {
                 ? cause.toString()
                 : cause.getMessage();
         if (!failure.equals(Optional.of(words))) {
-            LOG.atWarn().setCause(cause).log("a {} has failed", name);
+            LOG.atWarn().setCause(cause).log("background job \"{}\" failed", name);
         }
         failures++;
         failedAt = nanoTime.getAsLong();
@@ -121,38 +137,41 @@ final class Chore implements AutoCloseable {
         return words;
     }
 
-    /** What has failed is over, or another node's business. */
+    /** Clears the failure state, because the problem is resolved or another node is now responsible for the work. */
     synchronized void forget() {
         failures = 0;
         failure = Optional.empty();
     }
 
-    /** Ends the pause after a failure, because its cause may be gone. */
+    /** Cancels the retry delay after a failure, because the cause of the failure may be gone. */
     synchronized void retrySoon() {
         failedAt = nanoTime.getAsLong() - patience.longest().toNanos();
     }
 
-    /** Its last work has failed. */
+    /** Returns true if the last run failed. */
     synchronized boolean hasFailed() {
         return failure.isPresent();
     }
 
-    /** The same, not longer ago than this. */
+    /** Returns true if the last run failed, and did so within the given time. */
     synchronized boolean hasFailedWithin(Duration span) {
         return failure.isPresent() && nanoTime.getAsLong() - failedAt <= span.toNanos();
     }
 
-    /** Why it fails, if that is worth an alarm. */
+    /** Returns the error of the last run if there have been enough consecutive failures to raise an alarm. */
     synchronized Optional<String> alarm() {
         return failure.filter(words -> failures > patience.untold());
     }
 
-    /** How far the work under way is. */
+    /** Returns the current phase of the active run, if there is one. */
     synchronized Optional<String> progress() {
         return phase.map(text -> name + ": " + text);
     }
 
-    /** Ends the program that works now: a backup goes on with what the last one has copied. */
+    /**
+     * Interrupts the active run, which kills its external program. The next backup resumes from the files that were
+     * already copied.
+     */
     @Override
     public void close() {
         thread.shutdownNow();

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Starts the dumps that are due and derives their alarms. One thread calls it, and never waits for the dump directory. */
+/**
+ * Starts the dumps that are due and derives their alarms. A single thread calls this class, and never blocks on the
+ * dump directory.
+ */
 final class DumpSchedule implements AutoCloseable {
     private static final Duration LONGEST_STALL = Duration.ofHours(2);
     private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(5);
@@ -22,7 +25,10 @@ final class DumpSchedule implements AutoCloseable {
     private final Chore dumps;
     private volatile Optional<Instant> last = Optional.empty();
     private volatile List<String> omissions = List.of();
-    /** When this node began to look for a dump. It stands in for the last dump while none is known, as when the file system hangs. */
+    /**
+     * The time at which this node started checking for dumps. It is used in place of the last dump's time while that is
+     * unknown, for example when the file system hangs.
+     */
     private Optional<Instant> watchedSince = Optional.empty();
 
     private long nextDirectoryCheckNanos = System.nanoTime();
@@ -46,7 +52,8 @@ final class DumpSchedule implements AutoCloseable {
         if (isPrimary && plan.get().isDue(last, now, ZoneId.systemDefault())) {
             boolean unused = dumps.offer(dumping(plan.get()));
         } else if (System.nanoTime() - nextDirectoryCheckNanos >= 0 && !server.remembersDumpDirectory(plan.get())) {
-            // A standby must know the directory before its promotion in order to notice that it is not mounted.
+            // A standby must record the dump directory before its promotion, so that it can later detect that the
+            // directory is not mounted.
             nextDirectoryCheckNanos = System.nanoTime() + DIRECTORY_CHECK_INTERVAL.toNanos();
             boolean unused = dumps.offer(phases -> {
                 server.rememberDumpDirectory(plan.get());
@@ -62,7 +69,7 @@ final class DumpSchedule implements AutoCloseable {
             if (!plan.isDue(last, now, ZoneId.systemDefault())) {
                 return Optional.empty();
             }
-            phases.accept("under way");
+            phases.accept("in progress");
             String made = server.dump(plan, now, LONGEST_STALL);
             readDirectory(plan, now);
             return Optional.of(made);
@@ -74,7 +81,7 @@ final class DumpSchedule implements AutoCloseable {
         omissions = server.dumpOmissions(plan, now);
     }
 
-    /** Discards what was learned under another role or other settings. */
+    /** Discards the cached dump state after this node's role or the settings have changed. */
     void forget() {
         last = Optional.empty();
         omissions = List.of();
@@ -91,19 +98,19 @@ final class DumpSchedule implements AutoCloseable {
                 && plan.get().isOverdue(newest, watchedSince.get(), now, ZoneId.systemDefault())) {
             all.put(
                     BackupAlarm.DUMP_OVERDUE,
-                    newest.map(time -> "it began at " + time).orElse("none was found"));
+                    newest.map(time -> "it started at " + time).orElse("no complete dump was found"));
         }
         return all;
     }
 
-    /** Names the databases that the newest complete dump omits. */
+    /** Returns a note for each database that the newest complete dump omits. */
     List<Remark> notes() {
         return omissions.stream()
                 .map(line -> ProblemCode.DATABASE_NOT_DUMPED.remark("the newest dump omits " + line))
                 .toList();
     }
 
-    /** Returns when the newest complete dump began. */
+    /** Returns the start time of the newest complete dump. */
     Optional<Instant> last() {
         return last;
     }

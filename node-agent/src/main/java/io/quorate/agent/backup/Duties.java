@@ -19,17 +19,21 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What falls to this node, by what it knows of the others. Pure.
+ * Determines which backup work is assigned to this node, based on the cluster state and the status of the other nodes.
+ * This class has no side effects.
  *
- * @param statuses the last of every node, this one included
+ * @param statuses the latest status of every node, including this one
  */
 record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses) {
-    /** A node that is away for so long gives the proof up to the next one. */
+    /** If a node has not reported for this long, the next standby takes over the verification of backups. */
     private static final Duration AWAY = Duration.ofMinutes(1);
 
     private static final Duration REPORTING = Duration.ofSeconds(5);
 
-    /** Backups and dumps are the primary's. */
+    /**
+     * Returns true if this node is the primary and is not in maintenance mode. Only such a node takes backups and
+     * dumps.
+     */
     boolean isPrimary() {
         return primary().equals(Optional.of(self)) && !state.isInMaintenance(self);
     }
@@ -38,7 +42,10 @@ record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses)
         return state.primary().map(Promotion::holder);
     }
 
-    /** The first standby that streams can spare it best; the primary only where no other node has data. */
+    /**
+     * Returns true if this node should verify backups. A test restore is heavy on I/O, so it runs on the first
+     * streaming standby by name. The primary runs it only if the cluster has no other data node.
+     */
     boolean isProver() {
         List<NodeId> others = state.members().values().stream()
                 .filter(Member::isData)
@@ -58,7 +65,7 @@ record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses)
                         .isPresent();
     }
 
-    /** The primary knows of one of the present data. */
+    /** Returns true if the primary reports a backup of the cluster's current data. */
     boolean isThereBackup() {
         return primary()
                 .map(statuses::get)
@@ -66,7 +73,7 @@ record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses)
                 .isPresent();
     }
 
-    /** Since another node has proved one of the present data. */
+    /** Returns the time since another node last verified a backup of the cluster's current data. */
     Optional<Duration> proofOfOthers() {
         return statuses.values().stream()
                 .filter(seen -> !seen.status().node().equals(self))
@@ -80,7 +87,7 @@ record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses)
                 : Optional.empty();
     }
 
-    /** Returns the backup reports of the other nodes that are up to date, with their ages. */
+    /** Returns the statuses of the other nodes that have reported recently and have backups configured. */
     Map<NodeId, SeenStatus> reportingPeers() {
         Map<NodeId, SeenStatus> peers = new TreeMap<>(statuses);
         peers.remove(self);
@@ -90,7 +97,7 @@ record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses)
         return peers;
     }
 
-    /** Returns what the primary sees in the repository, if it is another node and has found this stanza. */
+    /** Returns the primary's view of the repository, if the primary is another node and has found this stanza. */
     Optional<RepositoryReport> repositoryOfPrimary(String stanzaId) {
         return primary()
                 .map(reportingPeers()::get)
@@ -98,7 +105,7 @@ record Duties(NodeId self, ClusterState state, Map<NodeId, SeenStatus> statuses)
                 .filter(report -> report.stanzaId().equals(Optional.of(stanzaId)));
     }
 
-    /** Identifiers of the database systems that the cluster had before, unsigned. */
+    /** Returns the system identifiers that the cluster had before its current one, as unsigned numbers. */
     Set<Long> earlierSystems() {
         return state.replacements().stream().map(DatabaseReplacement::before).collect(Collectors.toSet());
     }

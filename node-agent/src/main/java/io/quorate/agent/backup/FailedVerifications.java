@@ -11,8 +11,9 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Keeps the alarm of a failed verification until a later verification succeeds on any node. Every node stores the failure, so the alarm
- * survives restarts, failovers and the loss of the node that ran the verification. Used by one thread.
+ * Keeps the alarm for a failed backup verification raised until a later verification succeeds on any node. Every node
+ * stores the failure, so the alarm survives restarts, failovers and the loss of the node that ran the verification.
+ * This class is not thread-safe.
  */
 final class FailedVerifications {
     /** A node computes the ages in its report every 5 s, so an event can be that much older than reported. */
@@ -65,7 +66,10 @@ final class FailedVerifications {
                                 "")));
     }
 
-    /** A node that has been rebuilt reports no failure either, so only a successful verification on that node counts. */
+    /**
+     * Returns true if the node on which the verification failed now reports a successful one. The mere absence of a
+     * failure is not enough, because a rebuilt node reports none either.
+     */
     private static boolean hasWithdrawn(FailedVerification failure, Duties duties) {
         return duties.reportingPeers().values().stream()
                 .filter(seen -> seen.status().node().toString().equals(failure.node()))
@@ -79,7 +83,10 @@ final class FailedVerifications {
                         .isPresent();
     }
 
-    /** The time of a reported failure is an estimate that varies between reports, and must not cause a write each time. */
+    /**
+     * Returns true if both values describe the same failure. Times are compared with a tolerance, because the time of a
+     * reported failure is an estimate that varies between reports and must not cause a write each time.
+     */
     private static boolean isSame(Optional<FailedVerification> stored, Optional<FailedVerification> current) {
         if (stored.isEmpty() || current.isEmpty()) {
             return stored.isEmpty() && current.isEmpty();
@@ -99,13 +106,16 @@ final class FailedVerifications {
         return own.isPresent() || ofPeer.isPresent();
     }
 
-    /** The node that ran the verification raises the alarm. The primary takes over when no other node does. */
+    /**
+     * Returns the alarm text if this node should raise the alarm. The node that ran the verification raises it, and the
+     * primary takes over if no other node does.
+     */
     Optional<String> alarm(Duties duties) {
         boolean isRaisedElsewhere = duties.reportingPeers().values().stream()
                 .anyMatch(seen -> seen.status().remarks().backups().alarms().contains(BackupAlarm.PROOF_FAILED));
         return own.map(FailedVerification::reason)
                 .or(() -> ofPeer.filter(failure -> duties.isPrimary() && !isRaisedElsewhere)
                         .map(failure ->
-                                "the verification failed on " + failure.node() + ", whose agent log has the cause"));
+                                "the backup verification failed on " + failure.node() + ": see that node's agent log for the cause"));
     }
 }

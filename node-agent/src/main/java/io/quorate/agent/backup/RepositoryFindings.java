@@ -18,13 +18,15 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** The alarms and notes that follow from an inspection of the repository. Pure. */
+/** The alarms and notes that result from an inspection of the backup repository. This class has no side effects. */
 record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
     private static final int MAX_GAPS_NAMED = 3;
 
     /**
-     * @param verified when a verification last succeeded on any node
-     * @param areBackupsFailing the attempts to make a backup fail
+     * Derives the alarms and notes from an inspection.
+     *
+     * @param verified the time of the last successful verification on any node
+     * @param areBackupsFailing true if the attempts to take a backup are failing
      */
     static RepositoryFindings of(
             RepositoryHealth health, Optional<Instant> verified, boolean areBackupsFailing, Instant now) {
@@ -47,18 +49,17 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
             alarms.put(BackupAlarm.ARCHIVING_OFF, "archive_mode is off on the primary");
         } else if (all.stream().allMatch(StoredBackup::isFormer)) {
             health.externalHost()
-                    .map(host -> "repository host " + host + " has not made a full backup yet")
-                    .or(() -> areBackupsFailing ? Optional.of("the first full backup fails") : Optional.empty())
+                    .map(host -> "repository host " + host + " has not taken a full backup yet")
+                    .or(() -> areBackupsFailing ? Optional.of("the first full backup keeps failing") : Optional.empty())
                     .ifPresent(why -> alarms.put(BackupAlarm.BACKUP_MISSING, why));
         }
         health.externalHost()
                 .filter(host -> health.neededBackup().isPresent())
                 .ifPresent(host -> alarms.put(
                         BackupAlarm.BACKUP_OVERDUE,
-                        "the newest one does not lead to the current data, and only repository host " + host
-                                + " can make another"));
-        // A new backup often follows a gap within seconds. The alarm stays until a verification, so that an operator
-        // sees it.
+                        "the current data cannot be recovered from the newest backup, and only repository host " + host + " can take a new one"));
+        // A new backup often follows a gap within seconds. Keep the alarm until the next verification, so that an
+        // operator sees it.
         Predicate<Detected<ArchiveGap>> isOpen = gap -> gap.fault().until().isEmpty();
         Predicate<Detected<ArchiveGap>> isAcknowledged = isOpen.negate()
                 .and(gap -> isAfter(verified, gap.at())
@@ -71,7 +72,7 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
                         ProblemCode.ARCHIVE_GAP_ACKNOWLEDGED.remark(BackupAlarm.PAST_ARCHIVE_GAP.problem(gaps))));
         health.lostBackup()
                 .filter(lost -> !isLossAcknowledged(health, verified))
-                .ifPresent(lost -> alarms.put(BackupAlarm.REPOSITORY_OUTDATED, lost.fault() + " is no longer in it"));
+                .ifPresent(lost -> alarms.put(BackupAlarm.REPOSITORY_OUTDATED, lost.fault() + " is no longer in the repository"));
         health.externalHost()
                 .ifPresent(host -> notes.add(
                         ProblemCode.EXTERNAL_BACKUPS.remark("backups are started and expired on repository host " + host
@@ -79,7 +80,10 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
         return new RepositoryFindings(alarms, notes);
     }
 
-    /** Returns whether a backup has replaced the one that disappeared, and a verification has succeeded since the loss. */
+    /**
+     * Returns true if a newer backup has replaced the one that disappeared, and a verification has succeeded since the
+     * loss.
+     */
     static boolean isLossAcknowledged(RepositoryHealth health, Optional<Instant> verified) {
         return health.lostBackup()
                 .filter(lost -> health.contents().reaches(lost.fault()) && isAfter(verified, lost.at()))
@@ -104,8 +108,8 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
     /**
      * Compares a standby's view of the repository with what the primary had reported before the standby read it.
      *
-     * @param system the identifier of the cluster's database system
-     * @return what the standby does not see; empty if the views agree
+     * @param system the cluster's system identifier
+     * @return a description of what the standby does not see; empty if the views agree
      */
     static Optional<String> difference(RepositoryContents own, RepositoryReport primary, Optional<Long> system) {
         String ownSegment =
@@ -116,6 +120,6 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
                 .or(() -> primary.lastSegment()
                         .filter(segment -> segment.compareTo(ownSegment) > 0)
                         .map(segment -> "WAL segment " + segment))
-                .map(missing -> "the primary sees " + missing + ", and this node does not");
+                .map(missing -> "the primary sees " + missing + " in the repository, but this node does not");
     }
 }

@@ -18,14 +18,18 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Inspects the repository regularly on every data node, on the thread {@code repository-inspection}, so that a long backup does not delay
- * it. The primary checks the backups and the archive. A standby checks that it sees the same repository as the primary. Thread-safe.
+ * Inspects the backup repository periodically on every data node. It runs on the {@code repository-inspection} thread,
+ * so that a long backup does not delay it. The primary checks the backups and the WAL archive, and a standby checks
+ * that it sees the same repository as the primary. This class is thread-safe.
  */
 final class RepositoryMonitor implements AutoCloseable {
     private static final Duration RETRY = Duration.ofSeconds(4);
     private static final Duration MIN_INTERVAL = Duration.ofSeconds(30);
     private static final Duration MAX_INTERVAL = Duration.ofMinutes(10);
-    /** The pause is this many times as long as the last inspection took, so a large or remote repository is listed less often. */
+    /**
+     * The pause between inspections, as a multiple of the last inspection's duration. A large or remote repository is
+     * thus listed less often.
+     */
     private static final int PAUSE_FACTOR = 50;
 
     private static final Duration LONGEST_STALL = Duration.ofMinutes(2);
@@ -35,7 +39,10 @@ final class RepositoryMonitor implements AutoCloseable {
     private Optional<BackupPlan> plan = Optional.empty();
     private String circumstances = "";
     private boolean isPrimary;
-    /** Changes with the circumstances. The result of an inspection that began under earlier ones is discarded. */
+    /**
+     * Increases whenever the cache key changes. The result of an inspection that started in an earlier generation is
+     * discarded.
+     */
     private long generation;
 
     private long dueNanos = System.nanoTime();
@@ -44,7 +51,10 @@ final class RepositoryMonitor implements AutoCloseable {
     private Optional<Long> freeBytes = Optional.empty();
     private Optional<String> missingStanza = Optional.empty();
     private Optional<String> difference = Optional.empty();
-    /** A network file system may show a new file late, so one difference raises no alarm. */
+    /**
+     * The number of consecutive inspections that differed from the primary's view. A single difference raises no alarm,
+     * because a network file system may show a new file late.
+     */
     private int differences;
 
     private Optional<String> newestOfPrimary = Optional.empty();
@@ -59,9 +69,9 @@ final class RepositoryMonitor implements AutoCloseable {
     }
 
     /**
-     * Starts an inspection if one is due. Never waits for the repository.
+     * Starts an inspection if one is due. This method never waits for the repository.
      *
-     * @param ofPrimary changes when the primary must inspect the repository again; empty on a standby
+     * @param ofPrimary a cache key that changes when the primary must inspect the repository again; empty on a standby
      */
     synchronized void check(Duties duties, Optional<BackupPlan> wanted, String ofPrimary) throws IOException {
         String current =
@@ -80,7 +90,8 @@ final class RepositoryMonitor implements AutoCloseable {
             return;
         }
         String stanzaId = wanted.get().stanzaId();
-        // The last report of a node that is down also proves that the stanza has existed.
+        // Include stale statuses, because the last report of a node that is down also proves that the stanza has
+        // existed.
         for (SeenStatus peer : duties.statuses().values()) {
             RepositoryReport report = peer.status().remarks().backups().repository();
             if (report.stanzaId().equals(Optional.of(stanzaId))) {
@@ -130,7 +141,9 @@ final class RepositoryMonitor implements AutoCloseable {
         };
     }
 
-    /** Returns the receiver for the results of inspections that begin now, including those that accompany a backup. */
+    /**
+     * Returns the consumer for the results of inspections that start now, including those that run as part of a backup.
+     */
     synchronized Consumer<RepositoryHealth> receiver(BackupPlan wanted) {
         long begun = generation;
         return found -> store(
@@ -158,7 +171,7 @@ final class RepositoryMonitor implements AutoCloseable {
         }
         contents = own;
         missingStanza = Optional.empty();
-        // Without a report of the primary the last comparison stays valid.
+        // Without a report from the primary, the result of the last comparison stays valid.
         if (own.isPresent() && primary.isPresent()) {
             difference = RepositoryFindings.difference(
                     own.get(), primary.get(), duties.state().systemIdentifier());
@@ -186,7 +199,10 @@ final class RepositoryMonitor implements AutoCloseable {
         return missingStanza.or(inspections::alarm);
     }
 
-    /** Returns the primary's last inspection; empty on a standby and while the repository is unavailable. */
+    /**
+     * Returns the result of the last inspection on the primary. It is empty on a standby and while the repository is
+     * unavailable.
+     */
     synchronized Optional<RepositoryHealth> health() {
         return health.filter(known -> unavailability().isEmpty());
     }
@@ -196,7 +212,10 @@ final class RepositoryMonitor implements AutoCloseable {
                 plan.map(wanted -> new Stock(wanted, known.contents().current(Instant.now()), freeBytes)));
     }
 
-    /** Returns whether this backup is known to be expired, damaged or of other data. Its verification then no longer counts. */
+    /**
+     * Returns true if the backup is known to be expired, damaged or taken from other data. A verification of that
+     * backup then no longer counts.
+     */
     synchronized boolean lacks(String label) {
         // A backup that is newer than the last inspection is not missing.
         return missingStanza.isPresent()
@@ -207,7 +226,9 @@ final class RepositoryMonitor implements AutoCloseable {
                         .isPresent();
     }
 
-    /** Returns this node's view for the other nodes, without the result of its verification. */
+    /**
+     * Returns this node's view of the repository for the other nodes, without the result of its backup verification.
+     */
     synchronized RepositoryReport report(Duties duties, Instant now) {
         Optional<RepositoryContents> seen =
                 contents.filter(known -> unavailability().isEmpty());
@@ -220,7 +241,11 @@ final class RepositoryMonitor implements AutoCloseable {
                 false);
     }
 
-    /** @see RepositoryFindings#of */
+    /**
+     * Returns the current alarms and notes for the repository.
+     *
+     * @see RepositoryFindings#of
+     */
     synchronized RepositoryFindings findings(Optional<Instant> verified, boolean areBackupsFailing, Instant now)
             throws IOException {
         Optional<RepositoryHealth> known = health();
@@ -233,7 +258,7 @@ final class RepositoryMonitor implements AutoCloseable {
         Map<BackupAlarm, String> alarms = new EnumMap<>(BackupAlarm.class);
         unavailability().ifPresent(why -> alarms.put(BackupAlarm.REPOSITORY_UNAVAILABLE, why));
         if (isPrimary && !alarms.isEmpty()) {
-            // Released versions report an unreadable repository under this name, and alert rules may depend on it.
+            // Released versions report an unreadable repository under this alarm, and alert rules may depend on it.
             alarms.put(BackupAlarm.BACKUP_FAILED, "the repository is unavailable");
         }
         difference.filter(text -> differences > 1).ifPresent(text -> alarms.put(BackupAlarm.REPOSITORY_DIFFERS, text));

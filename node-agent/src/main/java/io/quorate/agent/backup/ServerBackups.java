@@ -51,7 +51,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Backups and dumps of this node's server, and trials to restore them. Every method blocks; failures are for people. */
+/**
+ * Takes backups and dumps of this node's server, and verifies backups by test restores. Every method blocks, and
+ * exception messages are meant for the operator.
+ */
 public final class ServerBackups {
     private static final String TOPIC = "backups";
     private static final Duration CONNECT = Duration.ofSeconds(5);
@@ -71,9 +74,9 @@ public final class ServerBackups {
         this.otherFailure = new VerificationFailures(on, "backup_verification_failure_of_peer.txt");
     }
 
-    /** Is told how a look at the repository goes. */
+    /** Receives the progress and the inspection results of a backup run. */
     public interface Watcher {
-        /** How far a backup is, for people. */
+        /** Receives a progress message of the backup. */
         void phase(String words);
 
         /** Receives the result of the inspections before and after a backup. */
@@ -85,7 +88,11 @@ public final class ServerBackups {
         T run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;
     }
 
-    /** @param limit how long the programs that the work runs may be idle */
+    /**
+     * Runs the work, and converts its failures into IOException.
+     *
+     * @param limit how long the programs that the work runs may be idle
+     */
     private static <T> T attempt(Duration limit, Work<T> work) throws IOException, InterruptedException {
         try {
             return work.run(Deadline.afterIdleProgram(limit));
@@ -94,7 +101,10 @@ public final class ServerBackups {
         }
     }
 
-    /** What speaks against these settings here. Only what changes is tried: a repository that is away holds no other change up. */
+    /**
+     * Returns the problems with these settings on this node. Only changed settings are tested, so that an unavailable
+     * repository does not block other changes.
+     */
     public List<String> obstacles(PostgresSettings wanted, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Map<String, String> before = on.shared().recorded().settings().parameters();
@@ -115,7 +125,11 @@ public final class ServerBackups {
         return found;
     }
 
-    /** @throws StanzaMissing if the stanza does not exist and is not about to be created */
+    /**
+     * Lists the backups in the repository.
+     *
+     * @throws StanzaMissing if the stanza does not exist and is not about to be created
+     */
     public KnownBackups list(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
             PgBackRest tool = new PgBackRest(on, plan);
@@ -139,7 +153,10 @@ public final class ServerBackups {
         return all;
     }
 
-    /** Creates the stanza on an operator's explicit request, and gives up the backups of a lost repository. Returns what was done. */
+    /**
+     * Creates the stanza on an operator's explicit request, and abandons the backups of a lost repository. Returns what
+     * was done.
+     */
     public String createStanza(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
         synchronized (inspecting) {
             return attempt(limit, deadline -> {
@@ -231,12 +248,12 @@ public final class ServerBackups {
     }
 
     /**
-     * On the primary: inspects the repository, makes a backup and expires old ones.
+     * Inspects the repository, takes a backup and expires old ones. Called on the primary.
      *
-     * @param earlier identifiers of the database systems that the cluster had before, unsigned
-     * @param type full, diff or incr; empty for the one that is due, if any
-     * @return what was made, for people; empty when nothing was due
-     * @throws IOException also if the backup was made and is damaged
+     * @param earlier the unsigned identifiers of the database systems that the cluster had before
+     * @param type full, diff or incr; empty for whichever backup is due, if any
+     * @return a message that describes the new backup; empty if none was due
+     * @throws IOException if the backup fails, or was taken but is damaged
      */
     public Optional<String> keep(
             BackupPlan plan, Set<Long> earlier, Optional<String> type, Watcher watcher, Duration limit)
@@ -262,13 +279,13 @@ public final class ServerBackups {
             StoredBackup made = after.info()
                     .newest()
                     .filter(newest -> !before.info().labels().contains(newest.label()))
-                    .orElseThrow(() -> new OperationFailed("the backup that was made is not in the repository"));
+                    .orElseThrow(() -> new OperationFailed("the new backup was not found in the repository"));
             if (made.isDamaged()) {
                 throw new OperationFailed(
                         "the new backup is damaged: " + after.health().damage().orElse(made.label())
                                 + ". It does not count for retention, and older backups were kept");
             }
-            String done = "made the backup " + made.label() + (isOfStandby ? " from a standby" : "");
+            String done = "created backup " + made.label() + (isOfStandby ? " from a standby" : "");
             if (isExpirySuspended(made.system())) {
                 return Optional.of(done + "; no backup expires until a verification succeeds");
             }
@@ -285,7 +302,11 @@ public final class ServerBackups {
                 .anyMatch(failure -> failure.system() == system && failure.suspendsExpiry());
     }
 
-    /** Not so if it is of WAL that was given up, lies before a gap in the archive, or lacks a tablespace: making one is not replayed beside living data. */
+    /**
+     * Returns true if the current state can be recovered from the backup. That is not so if the backup is on an
+     * abandoned timeline, precedes a gap in the archive, or lacks a tablespace, because creating a tablespace is not
+     * replayed next to live data.
+     */
     private boolean leadsToPresent(PgBackRest tool, StoredBackup newest, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         TimelineHistory own = on.history().newest().orElseGet(TimelineHistory::first);
@@ -300,7 +321,7 @@ public final class ServerBackups {
                         || tool.tablespaces(newest, deadline).keySet().containsAll(tablespaces));
     }
 
-    /** The timeline that follows the last one; 0 for none. */
+    /** Returns the timeline that follows the last gap in the archive, or 0 if there is no gap. */
     private long gap() throws IOException {
         return StateFile.ignoreIfDamaged(on.files().archiveGap(), ISO_8859_1, ServerBackups::parseGap)
                 .orElse(0L);
@@ -312,7 +333,7 @@ public final class ServerBackups {
                 .map(Long::parseLong);
     }
 
-    /** OIDs of those that lie outside of the data directory. */
+    /** Returns the OIDs of the tablespaces outside the data directory. */
     private List<String> tablespaces() throws IOException {
         try (Stream<Path> links = Files.list(on.files().data().resolve("pg_tblspc"))) {
             return links.filter(Files::isSymbolicLink)
@@ -325,7 +346,7 @@ public final class ServerBackups {
     private void requireBackupPossible(Deadline deadline) throws SQLException, NotBegun {
         try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
             if (session.text("SHOW archive_mode").equals("off")) {
-                throw new NotBegun("archive_mode is on only after a restart");
+                throw new NotBegun("archive_mode is off; enabling it takes effect only after a restart");
             }
             // pgBackRest does not escape the name in its manifest. It reports success and cannot read the manifest.
             String oid = session.text(
@@ -337,17 +358,23 @@ public final class ServerBackups {
         }
     }
 
-    /** Changes when a backup may have become due, or possible, whatever the time is. Waits for no server. */
+    /**
+     * Returns a value that changes whenever a backup may have become due or possible for a reason other than time. Does
+     * not wait for the server.
+     */
     public String circumstances() throws IOException {
         return on.processes().postmaster() + " " + gap() + " " + tablespaces();
     }
 
-    /** The file that the archiver is at; empty when none waits. Waits for no server. */
+    /**
+     * Returns the next file that the archiver has to archive, or empty if none is waiting. Does not wait for the
+     * server.
+     */
     public Optional<String> firstUnarchived() throws IOException {
         return new WalSegments(on.files().wal()).unarchived().stream().findFirst();
     }
 
-    /** Restores the newest backup for a trial. Returns what was proved, for people. */
+    /** Verifies the newest backup by a test restore. Returns a message that describes what was verified. */
     public String prove(BackupPlan plan, Consumer<String> phases, Duration limit)
             throws IOException, InterruptedException {
         return attempt(limit, deadline -> {
@@ -367,12 +394,14 @@ public final class ServerBackups {
                                     + Instant.now().getEpochSecond() + "\n");
             ownFailure.write(Optional.empty());
             otherFailure.write(Optional.empty());
-            return "proved the backup " + backup.label() + ": restored it with all WAL that follows, and "
-                    + proved.what();
+            return "verified backup " + backup.label() + ": restored it with all subsequent WAL, and " + proved.what();
         });
     }
 
-    /** A verification that did not begin says nothing about the backup, so it neither suspends expiry nor resumes it. */
+    /**
+     * Stores a failed verification. A verification that did not begin says nothing about the backup, so it neither
+     * suspends expiry nor resumes it.
+     */
     private void recordFailure(Exception cause) {
         try {
             Optional<Long> system = DataDirectoryLook.systemIdentifier(on.files());
@@ -413,17 +442,20 @@ public final class ServerBackups {
         PgBackRest.removeLeftoverOutput(on);
     }
 
-    /** One is under way, or was when an agent ended. */
+    /** Returns true if a verification is in progress, or was when an agent exited. */
     public boolean isProofLeft() {
         return new BackupProof(on).isLeft();
     }
 
-    /** Ends and removes what the proof of an earlier agent has left. Not while one is under way. */
+    /**
+     * Stops and removes what an earlier agent's verification has left behind. Must not be called while a verification
+     * is in progress.
+     */
     public void tidy() throws IOException, InterruptedException {
         new BackupProof(on).tidy();
     }
 
-    /** Empty when this node has proved none. */
+    /** Returns the last successful verification on this node, or empty if there is none. */
     public Optional<Proof> lastProof() throws IOException {
         return StateFile.ignoreIfDamaged(proofFile(), ISO_8859_1, ServerBackups::parseVerification);
     }
@@ -442,7 +474,7 @@ public final class ServerBackups {
         return on.files().state().resolve("backup_proof.txt");
     }
 
-    /** When the newest dump was begun; empty when there is none. */
+    /** Returns the start time of the newest dump, or empty if there is none. */
     public Optional<Instant> lastDump(DumpPlan plan, Instant now) throws IOException {
         return new Dumps(on, plan).last(now);
     }
@@ -462,12 +494,12 @@ public final class ServerBackups {
         new Dumps(on, plan).rememberDirectory();
     }
 
-    /** On the primary. Returns what was made, for people. */
+    /** Dumps all databases. Called on the primary. Returns a message that describes the dump. */
     public String dump(DumpPlan plan, Instant now, Duration limit) throws IOException, InterruptedException {
         return attempt(limit, deadline -> "dumped all databases into " + new Dumps(on, plan).make(now, deadline));
     }
 
-    /** What people see in the status, until the next one. */
+    /** Publishes the backup state, problems and notes in the status, until the next report. */
     public void report(BackupReport report, List<Remark> problems, List<Remark> notes) {
         on.problems().note(TOPIC, notes);
         on.problems().backups(report);

@@ -13,16 +13,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the repository had at a look of the primary's, and what is wrong with that. Pure.
+ * The contents of the backup repository at the primary's last inspection, and the alarms that follow from them. This
+ * class has no side effects.
  *
- * @param present backups of the present data, oldest first
- * @param free bytes; empty where that is not known
+ * @param present the backups of the cluster's current data, oldest first
+ * @param free the free space in bytes; empty if unknown
  */
 record Stock(BackupPlan plan, List<StoredBackup> present, Optional<Long> free) {
     private static final Duration BACKUP_GRACE = Duration.ofHours(1);
     private static final Duration PROOF_GRACE = Duration.ofDays(1);
 
-    /** Returns the end of the newest sound backup. */
+    /** Returns the end time of the newest undamaged backup. */
     Optional<Instant> newest() {
         return present.stream()
                 .filter(backup -> !backup.isDamaged())
@@ -30,7 +31,11 @@ record Stock(BackupPlan plan, List<StoredBackup> present, Optional<Long> free) {
                 .max(Instant::compareTo);
     }
 
-    /** @param proved when any node has last proved one */
+    /**
+     * Returns the alarms for an overdue backup, an overdue verification and insufficient disk space.
+     *
+     * @param proved the time of the last successful verification on any node
+     */
     Map<BackupAlarm, String> alarms(Optional<Instant> proved, Instant now, ZoneId zone) {
         Map<BackupAlarm, String> found = new EnumMap<>(BackupAlarm.class);
         Optional<StoredBackup> full =
@@ -38,25 +43,23 @@ record Stock(BackupPlan plan, List<StoredBackup> present, Optional<Long> free) {
         if (full.isEmpty()) {
             return found;
         }
-        // The one that is due may be under way.
+        // Allow a grace period, because the backup that is due may still be running.
         Duration grace = BACKUP_GRACE.plus(
                 Duration.between(full.get().start(), full.get().end()).multipliedBy(2));
         plan.due(present, now.minus(grace), zone)
                 .ifPresent(type -> found.put(
                         BackupAlarm.BACKUP_OVERDUE,
-                        "the " + type + " one is missing, the newest ended at "
-                                + present.get(present.size() - 1).end()));
+                        "the scheduled " + type + " backup is missing; the newest backup ended at " + present.get(present.size() - 1).end()));
         if (plan.isProofDue(proved.or(() -> Optional.of(present.get(0).end())), now.minus(PROOF_GRACE), zone)) {
             found.put(
                     BackupAlarm.PROOF_OVERDUE,
-                    proved.map(time -> "it was at " + time.truncatedTo(ChronoUnit.MINUTES))
-                            .orElse("there has been none"));
+                    proved.map(time -> "the last verification was at " + time.truncatedTo(ChronoUnit.MINUTES))
+                            .orElse("no backup has been verified yet"));
         }
         free.filter(bytes -> bytes < full.get().storedBytes())
                 .ifPresent(bytes -> found.put(
                         BackupAlarm.REPOSITORY_FULL,
-                        (bytes >> 20) + " MB are free, and the last full backup took "
-                                + (full.get().storedBytes() >> 20) + " MB"));
+                        (bytes >> 20) + " MB are free, but the last full backup used " + (full.get().storedBytes() >> 20) + " MB"));
         return found;
     }
 }

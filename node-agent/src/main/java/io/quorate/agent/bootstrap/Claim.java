@@ -3,10 +3,11 @@ package io.quorate.agent.bootstrap;
 import io.quorate.consensus.model.NodeId;
 
 /**
- * A process that waits to found the cluster as this node.
+ * An agent process that is waiting to bootstrap the cluster as the given node.
  *
- * @param claimant its random word; another process, another word, also on a copied disk
- * @param address where it was met, for people
- * @param isReached it answers at the node's address: who only asks in the node's name may be anywhere
+ * @param claimant the random ID of the process; every process has its own, even on a copied disk
+ * @param address the address at which the process was seen, for messages
+ * @param isReached whether the process responds at the node's address; a process that only sends probes in the node's
+ *     name could be anywhere
  */
 record Claim(NodeId node, String claimant, String address, boolean isReached) {}

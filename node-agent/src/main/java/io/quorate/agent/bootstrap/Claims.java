@@ -12,9 +12,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
-/** Whom this process has met that waits to found the cluster, too. Forgets who was not met again for some seconds. Thread-safe. */
+/**
+ * Tracks the other agent processes that are waiting to bootstrap the cluster. A process that has not been seen for a
+ * few seconds is dropped. This class is thread-safe.
+ */
 final class Claims {
-    /** Of one node: agents that are started again and again must not fill the memory. */
+    /** The maximum number of processes tracked per node, so that an agent in a restart loop cannot exhaust memory. */
     private static final int MOST = 8;
 
     private final String own = FoundingRecord.newWord();
@@ -22,12 +25,14 @@ final class Claims {
     private final Duration memory;
     private final LongSupplier nanoTime;
     private final Map<NodeId, Map<String, Met>> met = new TreeMap<>();
-    /** Who has answered last at the address of each node: one at a time. */
+    /** The process that most recently responded at the address of each node. */
     private final Map<NodeId, String> reached = new HashMap<>();
 
     /**
-     * @param nodes that found the cluster, this one among them
-     * @param memory how long a process counts that is not met again: longer than it takes to ask everybody twice
+     * Creates an empty tracker.
+     *
+     * @param nodes the initial members of the cluster, including this node
+     * @param memory how long a process is retained after it was last seen; must exceed two rounds of probes
      * @param nanoTime a monotonic clock
      */
     Claims(Set<NodeId> nodes, Duration memory, LongSupplier nanoTime) {
@@ -38,12 +43,15 @@ final class Claims {
 
     private record Met(String address, long at) {}
 
-    /** The word of this process. */
+    /** Returns the random ID of this process. */
     String own() {
         return own;
     }
 
-    /** At the node's address. Who is silent for a moment is still the one that answered last. */
+    /**
+     * Records a probe response from the node's address. If there was no response, the process that responded last stays
+     * recorded.
+     */
     synchronized void answered(NodeId node, ProbeAnswer answer, String address) {
         if (answer instanceof ProbeAnswer.None) {
             return;
@@ -51,11 +59,11 @@ final class Claims {
         String claimant = answer instanceof ProbeAnswer.NeverInitialised waiting ? waiting.claimant() : "";
         reached.put(node, claimant);
         Met before = met.getOrDefault(node, Map.of()).get(claimant);
-        // Where it asks from tells two machines apart, also where both have the node's name.
+        // Prefer the source address of its probes, which distinguishes two machines even if both use the node's name.
         meet(node, claimant, before == null ? address : before.address());
     }
 
-    /** It has asked in the name of its node. */
+    /** Records that a process has sent a probe in the name of the given node. */
     synchronized void asked(NodeId node, String claimant, String address) {
         meet(node, claimant, address);
     }
@@ -74,7 +82,7 @@ final class Claims {
         }
     }
 
-    /** Those that were met lately, by node. */
+    /** Returns the processes that were seen recently, ordered by node. */
     synchronized List<Claim> present() {
         long now = nanoTime.getAsLong();
         List<Claim> present = new ArrayList<>();

@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the cluster, right before the first start of a node that was taken in, whether that is the first one. A machine that was restored to this moment
- * has voted since and forgotten it, and would vote once more.
+ * Verifies with the cluster, just before the first start of a newly added node, that this really is its first start. A
+ * machine that was restored from a snapshot of this moment may have voted since and lost that record, and would vote
+ * again.
  */
 final class FirstJoin {
     private static final Logger LOG = LoggerFactory.getLogger(FirstJoin.class);
@@ -23,7 +24,11 @@ final class FirstJoin {
     private final Rest rest;
     private final AgentTransport transport;
 
-    /** @param members api addresses of the others */
+    /**
+     * Creates the check.
+     *
+     * @param members the API addresses of the other members
+     */
     FirstJoin(
             AgentConfig config,
             Collection<Address> members,
@@ -38,10 +43,10 @@ final class FirstJoin {
     }
 
     /**
-     * Blocks until the coordinator has answered, or up to the deadline if there is one.
+     * Blocks until the coordinator has responded, or until the deadline if there is one.
      *
-     * @param word that the node was taken in with
-     * @return why it must not start; empty when it may
+     * @param word the bootstrap record that was written when the node was added
+     * @return the reason why the node must not start, or empty if it may
      */
     Optional<FoundingResult> obstacle(FoundingRecord word) throws InterruptedException {
         long start = System.nanoTime();
@@ -54,7 +59,7 @@ final class FirstJoin {
                         .getRaftIncarnation();
                 return recorded == word.raftIncarnation() ? Optional.empty() : Optional.of(overtaken());
             } catch (JoinRefusal refusal) {
-                String message = "whether " + config.node() + " may join: " + refusal.getMessage();
+                String message = "could not confirm that " + config.node() + " may join: " + refusal.getMessage();
                 if (!refusal.mayPass()) {
                     return Optional.of(new FoundingResult.Refused(message, AgentExit.NOT_FOUNDED));
                 }
@@ -62,7 +67,7 @@ final class FirstJoin {
                     return Optional.of(new FoundingResult.Refused(message, AgentExit.PRECONDITION));
                 }
                 if (reminder.isDue(List.of(message))) {
-                    LOG.atInfo().addKeyValue("node", config.node()).log("the first start waits: " + message);
+                    LOG.atInfo().addKeyValue("node", config.node()).log("waiting before the first start: " + message);
                 }
             }
             rest.pause(timing.pause());
@@ -71,8 +76,7 @@ final class FirstJoin {
 
     private FoundingResult overtaken() {
         return new FoundingResult.Refused(
-                config.node() + " was taken in anew since this machine was told to join: 'clusterctl member invite "
-                        + config.node() + "' prints the line for it",
+                config.node() + " was added to the cluster again after this machine was set up to join: run 'clusterctl member invite " + config.node() + "' to print a new join command",
                 AgentExit.NOT_FOUNDED);
     }
 }

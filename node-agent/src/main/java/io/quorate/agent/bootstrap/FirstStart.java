@@ -7,8 +7,9 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Has the next start of this node's agent found the cluster, without {@code --bootstrap}. What says so is the file with the founding word, which
- * goes when the cluster has been founded: no later start finds it, and neither does one with lost disks.
+ * Makes the next start of this node's agent bootstrap the cluster, without {@code --bootstrap}. The request is stored
+ * in the file with the bootstrap token. That file is deleted once the cluster exists, so neither a later start nor a
+ * start after a disk loss finds it.
  */
 public final class FirstStart {
     private final AgentConfig config;
@@ -20,31 +21,31 @@ public final class FirstStart {
     }
 
     /**
-     * Changes nothing.
+     * Checks that this node can bootstrap a cluster, without changing anything.
      *
-     * @throws JoinRefusal if this node has taken part in a cluster
+     * @throws JoinRefusal if this node has already been part of a cluster
      */
     public void check() throws JoinRefusal {
         try {
             if (files.readMarker().isPresent()) {
                 throw new JoinRefusal(
-                        config.node() + " has been initialised already, and founds no cluster again: start its agent;"
-                                + " 'clusterctl member add' takes in more nodes");
+                        config.node() + " is already initialised and cannot create another cluster: start its agent, and use 'clusterctl member add' to add more nodes");
             }
             if (!new RaftDirectory(config.directories().raft(), config.cluster(), "").isUnused()) {
-                throw new JoinRefusal("the Raft directory "
-                        + config.directories().raft() + " holds a log: a new cluster begins without one");
+                throw new JoinRefusal("Raft directory " + config.directories().raft() + " already contains a Raft log: a new cluster requires an empty directory");
             }
         } catch (IOException e) {
-            throw new JoinRefusal("what this node has taken part in cannot be read: " + e.getMessage());
+            throw new JoinRefusal("could not determine whether this node has been part of a cluster: " + e.getMessage());
         }
     }
 
     /**
-     * Durable when it returns. Can be done again, also while the founding waits: a word that others may have heard stays.
+     * Durably records the bootstrap request. This may be repeated, even while the bootstrap is waiting, because an
+     * existing token that other nodes may have seen is kept.
      *
-     * @param lastDay on which a start founds by itself, in days since 1970: as long as the invitations are good. So a machine that is
-     *     restored from a copy of this very moment does not take part once more, long after
+     * @param lastDay the last day on which a start bootstraps automatically, in days since 1970. It matches the expiry
+     *     of the join tokens, so that a machine that is restored much later from a snapshot of this moment does not
+     *     take part again
      */
     public void prepare(long lastDay) throws JoinRefusal {
         check();
@@ -57,7 +58,7 @@ public final class FirstStart {
             files.writeWord(
                     new FoundingRecord(config.cluster(), config.node(), word, new TreeSet<>()).foundingUntil(lastDay));
         } catch (IOException e) {
-            throw new JoinRefusal("the founding cannot be written into the state directory: " + e.getMessage());
+            throw new JoinRefusal("could not write the bootstrap request to the state directory: " + e.getMessage());
         }
     }
 }

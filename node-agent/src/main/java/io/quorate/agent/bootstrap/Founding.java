@@ -6,27 +6,31 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Decides whether a node may start its Raft server, may found the cluster, or must stay away. Pure.
+ * Decides whether a node may start its Raft server, may bootstrap the cluster, or must refuse to start. This class has
+ * no side effects.
  *
- * <p>Two cases must never be confused: a node that has never voted, and one that has and forgot. The marker tells them apart while it
- * lives; when it went down with the log, the words do: a founding is known by the random words of all its voters, a wiped disk has a
- * new word, and whoever is initialised already knows only the old one.
+ * <p>A node that has never voted must not be confused with one that has voted and lost its state. The marker file
+ * distinguishes the two. If the marker was lost together with the Raft log, the bootstrap tokens do: a bootstrap is
+ * identified by the random tokens of all its voters, a wiped node generates a new token, and the initialised nodes know
+ * only the old one.
  */
 final class Founding {
-    static final String NEVER_A_SECOND = "two wiped disks must never found a second cluster";
+    static final String NEVER_A_SECOND = "this prevents two nodes with wiped disks from creating a second cluster";
 
     private Founding() {}
 
-    /** Of a node that has asked nobody. */
+    /** Returns the decision for a node that has not probed any other node. */
     static FoundingDecision decide(FoundingFacts facts) {
         return decide(facts, Map.of(), "", List.of());
     }
 
     /**
-     * @param answers of the other voters; who is missing has not answered
-     * @param claimant the random word of this process
-     * @param met whom it has met that waits, too
-     * @throws IllegalArgumentException when the node may found and has no word: a defect of the caller
+     * Returns the decision based on the local state and the responses of the other voters.
+     *
+     * @param answers the responses of the other voters; a voter without an entry has not responded
+     * @param claimant the random ID of this process
+     * @param met the other processes that are known to be waiting for the bootstrap
+     * @throws IllegalArgumentException if the node may bootstrap but has no token, which is a bug in the caller
      */
     static FoundingDecision decide(
             FoundingFacts facts, Map<NodeId, ProbeAnswer> answers, String claimant, List<Claim> met) {
@@ -35,39 +39,28 @@ final class Founding {
         }
         if (!facts.isRaftDirectoryEmpty()) {
             return new FoundingDecision.Refuse(
-                    "the Raft directory holds a log, but the marker 'initialised' is not in the state"
-                            + " directory: the marker was lost, or the log was copied from elsewhere. Put the state directory back, or"
-                            + " empty both and take this node in as a new member");
+                    "the Raft directory contains a Raft log, but the marker file 'initialised' is missing from the state directory: the marker was lost, or the log was copied from another machine. Restore the state directory, or empty both directories and add this node as a new member");
         }
         if (facts.isJoining()) {
             return facts.isBootstrap()
                     ? new FoundingDecision.Refuse(
-                            "this node was taken into a cluster that is there: start it without --bootstrap")
+                            "this node was added to an existing cluster: start it without --bootstrap")
                     : new FoundingDecision.Join();
         }
         if (!facts.isBootstrap()) {
             return new FoundingDecision.Refuse(
-                    "this node has never been initialised, and its Raft directory is empty. A new"
-                            + " cluster begins with 'quorate-agent init', or with the very first start of every node by --bootstrap; a"
-                            + " node that lost its disks, or joins later, is taken in as a new member instead (clusterctl member add, then quorate-agent join): "
-                            + NEVER_A_SECOND);
+                    "this node has never been initialised, and its Raft directory is empty. To create a new cluster, run 'quorate-agent init', or use --bootstrap for the very first start of every node. A node that lost its disks or joins later must be added as a new member instead (clusterctl member add, then quorate-agent join): " + NEVER_A_SECOND);
         }
         return withOthers(facts, answers, claimant, met);
     }
 
     private static FoundingDecision withMarker(FoundingFacts facts, FoundingRecord marker) {
         if (!marker.cluster().equals(facts.cluster()) || !marker.node().equals(facts.node())) {
-            return new FoundingDecision.Refuse("the state directory belongs to node " + marker.node() + " of cluster "
-                    + marker.cluster() + ", the configuration says node " + facts.node() + " of cluster "
-                    + facts.cluster()
-                    + ": a state directory is never copied, and neither name changes");
+            return new FoundingDecision.Refuse("the state directory belongs to node " + marker.node() + " of cluster " + marker.cluster() + ", but the configuration specifies node " + facts.node() + " of cluster " + facts.cluster() + ": a state directory must not be copied, and node and cluster names cannot be changed");
         }
         if (facts.isRaftDirectoryEmpty()) {
             return new FoundingDecision.Refuse(
-                    "this node has been initialised, but its Raft directory is empty, or has no log of this cluster's: its log is lost,"
-                            + " or its volume is not mounted. If it is lost, what the node has voted for is forgotten: it may come back"
-                            + " only as a new member, never with --bootstrap. (If the whole cluster has never held anything, empty the"
-                            + " state directories of all nodes and start them with --bootstrap.)");
+                    "this node is initialised, but its Raft directory is empty or has no Raft log of this cluster: the log is lost, or its volume is not mounted. If the log is lost, so is the record of the node's votes, and the node can rejoin only as a new member, never with --bootstrap. (If the cluster has never held any data, empty the state directories of all nodes and start them with --bootstrap.)");
         }
         return new FoundingDecision.Start();
     }
@@ -75,14 +68,12 @@ final class Founding {
     private static FoundingDecision withOthers(
             FoundingFacts facts, Map<NodeId, ProbeAnswer> answers, String claimant, List<Claim> met) {
         FoundingRecord own =
-                facts.word().orElseThrow(() -> new IllegalArgumentException("a node that may found has a word"));
+                facts.word().orElseThrow(() -> new IllegalArgumentException("a node that may bootstrap the cluster must have a bootstrap token"));
         if (!own.cluster().equals(facts.cluster()) || !own.node().equals(facts.node())) {
-            return new FoundingDecision.Refuse("the state directory was used by node " + own.node() + " of cluster "
-                    + own.cluster() + ", the configuration says node " + facts.node() + " of cluster " + facts.cluster()
-                    + ": give every node an empty state directory of its own");
+            return new FoundingDecision.Refuse("the state directory was used by node " + own.node() + " of cluster " + own.cluster() + ", but the configuration specifies node " + facts.node() + " of cluster " + facts.cluster() + ": give every node its own empty state directory");
         }
         FoundingTally tally = new FoundingTally(own, claimant, met);
-        ProbeAnswer none = new ProbeAnswer.None("has not been asked yet");
+        ProbeAnswer none = new ProbeAnswer.None("has not been probed yet");
         new TreeSet<>(facts.others()).forEach(voter -> tally.count(voter, answers.getOrDefault(voter, none)));
         return tally.decide();
     }

@@ -7,12 +7,12 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Whether the Raft server of this node may start. */
+/** The decision whether the Raft server of this node may start. */
 sealed interface FoundingDecision {
 
     <R> R accept(Handler<R> handler);
 
-    /** One method for each decision. */
+    /** A visitor with one method for each kind of decision. */
     interface Handler<R> {
         R start(Start decision);
 
@@ -25,7 +25,7 @@ sealed interface FoundingDecision {
         R refuse(Refuse decision);
     }
 
-    /** It has been initialised, and its log is there. */
+    /** Starts normally, because the node is initialised and its Raft log exists. */
     record Start() implements FoundingDecision {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -33,7 +33,7 @@ sealed interface FoundingDecision {
         }
     }
 
-    /** Write the marker with these words, then start. */
+    /** Bootstraps the cluster: writes the marker with the tokens of all voters, and then starts. */
     record Found(SortedSet<String> words) implements FoundingDecision {
         public Found {
             words = Collections.unmodifiableSortedSet(new TreeSet<>(words));
@@ -45,7 +45,10 @@ sealed interface FoundingDecision {
         }
     }
 
-    /** It was taken into a group that is there: write the marker, then start without any voters of its own. */
+    /**
+     * Joins the existing Raft group to which the node was added: writes the marker, and then starts with an empty voter
+     * list.
+     */
     record Join() implements FoundingDecision {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -54,8 +57,10 @@ sealed interface FoundingDecision {
     }
 
     /**
-     * @param voters who has to answer, and why their answer is missing
-     * @param rivals a sentence for each node that several agents wait to become
+     * Waits for other voters.
+     *
+     * @param voters the voters that have yet to respond, each with the reason why its response is missing
+     * @param rivals one message for each node name that several waiting agents claim
      */
     record Await(SortedMap<NodeId, String> voters, SortedSet<String> rivals) implements FoundingDecision {
         public Await {
@@ -69,7 +74,11 @@ sealed interface FoundingDecision {
         }
     }
 
-    /** @param message what is wrong and what to do, for a person */
+    /**
+     * Refuses to start.
+     *
+     * @param message the problem and its remedy, for the operator
+     */
     record Refuse(String message) implements FoundingDecision {
         @Override
         public <R> R accept(Handler<R> handler) {

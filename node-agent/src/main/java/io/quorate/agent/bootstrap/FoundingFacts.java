@@ -5,13 +5,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a node knows by itself when it starts.
+ * The local state of a node at startup.
  *
  * @param others the other configured voters
- * @param isBootstrap was it started with {@code --bootstrap}?
- * @param marker its marker "initialised"
- * @param isRaftDirectoryEmpty nothing in it, or not there
- * @param word its founding word; there whenever {@link #mayFound}, and when the node was taken in and has not started since
+ * @param isBootstrap whether the agent was started with {@code --bootstrap}
+ * @param marker the content of the marker file "initialised"
+ * @param isRaftDirectoryEmpty whether the Raft directory is empty or missing
+ * @param word the record with the node's bootstrap token; present whenever {@link #mayFound} is true, and if the node
+ *     was added to a cluster and has not started since
  */
 record FoundingFacts(
         String cluster,
@@ -26,7 +27,7 @@ record FoundingFacts(
         others = Set.copyOf(others);
     }
 
-    /** As far as this node alone knows. */
+    /** Returns true if the local state allows this node to bootstrap the cluster. */
     boolean mayFound() {
         return isBootstrap && marker.isEmpty() && isRaftDirectoryEmpty && !isJoining();
     }

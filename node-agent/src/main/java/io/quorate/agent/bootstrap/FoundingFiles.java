@@ -19,8 +19,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The two files in the state directory, never both for longer than a moment: {@code founding} while the node tries to found or to join,
- * {@code initialised} for good from then on. A file that cannot be understood is an IOException, never "not there".
+ * Reads and writes two files in the state directory: {@code founding} exists while the node tries to bootstrap or join,
+ * and {@code initialised} exists permanently afterwards. Both exist together only briefly. A file that cannot be parsed
+ * causes an IOException and is never treated as missing.
  */
 final class FoundingFiles {
     private static final String HEADER =
@@ -50,27 +51,31 @@ final class FoundingFiles {
     Optional<FoundingRecord> readMarker() throws IOException {
         Optional<FoundingRecord> found = read(marker);
         if (found.isPresent() && found.get().foundedWith().isEmpty()) {
-            throw new IOException(marker + " lacks the words of the founding: it was damaged");
+            throw new IOException("file " + marker + " is corrupt: the bootstrap tokens are missing");
         }
         return found;
     }
 
-    /** Durable when it returns. */
+    /** Durably writes the file with the bootstrap token. */
     void writeWord(FoundingRecord founding) throws IOException {
         write(word, text(founding));
     }
 
     /**
-     * The same for a node that joins.
+     * Durably writes the file with the bootstrap token, for a node that joins an existing cluster.
      *
-     * @param members where the cluster answers: those in this node's configuration may have left it long ago
+     * @param members the current API addresses of the cluster; the members in this node's configuration may have left
+     *     long ago
      */
     void writeWord(FoundingRecord founding, Collection<Address> members) throws IOException {
         String addresses = members.stream().map(Address::toString).collect(Collectors.joining(" "));
         write(word, text(founding) + MEMBERS + "=" + addresses + "\n");
     }
 
-    /** As they were when the node was taken in; empty after a join by an older release. */
+    /**
+     * Returns the member addresses from the time when the node was added, or an empty list if an older version
+     * performed the join.
+     */
     List<Address> readMembers() throws IOException {
         return StateFile.failIfDamaged(
                         word,
@@ -85,15 +90,15 @@ final class FoundingFiles {
     }
 
     /**
-     * Durable when it returns. The file of the word goes afterwards: should the marker ever be removed by hand, the node must not be
-     * taken for one that is merely late in the same founding.
+     * Durably writes the marker, and then deletes the token file. Otherwise, if the marker were ever removed manually,
+     * the node could be mistaken for a late participant in the same bootstrap.
      */
     void writeMarker(FoundingRecord founding) throws IOException {
         write(marker, text(founding));
         removeWord();
     }
 
-    /** For a node whose log is lost, and that the cluster takes in anew. */
+    /** Deletes both files, for a node that has lost its Raft log and is being added to the cluster again. */
     void forget() throws IOException {
         writer.delete(marker);
         removeWord();
@@ -154,7 +159,7 @@ final class FoundingFiles {
     private static String value(Map<String, String> values, String key) {
         String value = values.get(key);
         if (value == null) {
-            throw new IllegalArgumentException("it has no " + key);
+            throw new IllegalArgumentException("missing key " + key);
         }
         return value;
     }

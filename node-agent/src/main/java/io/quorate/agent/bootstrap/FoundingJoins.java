@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Tells people that the cluster does not stand yet, and makes nodes of the machines with which the cluster is to be founded. An invitation may be shown again as long as that lasts; with the
- * founding it is spent: that took the answers of all.
+ * Serves the cluster API during the bootstrap. It reports that the cluster does not exist yet, and lets the machines of
+ * the initial members join. A join token can be reused during the bootstrap, and is spent afterwards, because the
+ * bootstrap required a response from every member.
  */
 final class FoundingJoins extends ClusterServiceGrpc.ClusterServiceImplBase {
     private final AgentConfig config;
@@ -45,33 +46,28 @@ final class FoundingJoins extends ClusterServiceGrpc.ClusterServiceImplBase {
         }
     }
 
-    /** Whoever looks at a cluster that does not stand yet. */
+    /** Rejects status requests, because the cluster does not exist yet. */
     @Override
     public void getStatus(GetStatusRequest request, StreamObserver<ClusterStatus> reply) {
         String nodes =
                 config.members().stream().map(member -> member.id().name()).collect(Collectors.joining(", "));
         reply.onError(Status.UNAVAILABLE
-                .withDescription("cluster " + config.cluster() + " is being founded, which takes the agents of " + nodes
-                        + ": the log of each says whom it waits for")
+                .withDescription("cluster " + config.cluster() + " is being created, which requires the agents of " + nodes + ": each agent's log shows which nodes it is waiting for")
                 .asRuntimeException());
     }
 
     private JoinReply answer(Optional<Invitation> invited) {
-        Invitation shown = invited.orElseThrow(() -> refused("cluster " + config.cluster()
-                + " is being founded: until it stands, only machines with an invitation join"));
+        Invitation shown = invited.orElseThrow(() -> refused("cluster " + config.cluster() + " is being created: until that is complete, a machine needs a join token to join"));
         NodeId node = shown.node();
         if (!shown.life().equals(MemberLife.FOUNDER)) {
-            throw refused("the invitation for " + node + " was made when cluster " + config.cluster()
-                    + " stood, and it is being founded now: the same 'quorate-agent init' prints a new one");
+            throw refused("the join token for " + node + " was issued for an existing cluster " + config.cluster() + ", but that cluster is only being created now: repeat the 'quorate-agent init' command to print a new token");
         }
         Member member = config.members().stream()
                 .filter(each -> each.id().equals(node))
                 .findFirst()
-                .orElseThrow(() -> refused(node + " is not among the nodes with which cluster " + config.cluster()
-                        + " is being founded: add it when the cluster stands"));
+                .orElseThrow(() -> refused(node + " is not one of the initial members of cluster " + config.cluster() + ": add it after the cluster has been created"));
         if (responder.answer(ProbeRequest.getDefaultInstance()).getInitialised()) {
-            throw refused("cluster " + config.cluster() + " has been founded, and " + node
-                    + " with it: the invitation is spent");
+            throw refused("cluster " + config.cluster() + " has already been created with " + node + " as a member: the join token is no longer valid");
         }
         return JoinReply.newBuilder()
                 .setMember(MemberCodec.toProto(member))

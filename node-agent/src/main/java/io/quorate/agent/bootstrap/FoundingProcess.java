@@ -23,10 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a starting node to the point where its Raft server may start, or refuses.
+ * Brings a starting node to the point where its Raft server may start, or refuses the start.
  *
- * <p>It can be broken off at every moment, and the next run goes on from there. The directory with which Raft's server begins is made before the
- * marker: whoever has the marker and no such directory has lost it.
+ * <p>The process can be aborted at any time, and the next run resumes it. The initial Raft directory is created before
+ * the marker, so a node that has the marker but not the directory has lost its Raft log.
  */
 public final class FoundingProcess {
     private static final Logger LOG = LoggerFactory.getLogger(FoundingProcess.class);
@@ -49,7 +49,9 @@ public final class FoundingProcess {
         others.remove(config.node());
     }
 
-    /** Whether this start is to found the cluster, as far as this node alone knows. Changes nothing. */
+    /**
+     * Returns true if, according to the local state, this start should bootstrap the cluster. Does not change anything.
+     */
     public static boolean mayFound(AgentConfig config, boolean isBootstrap) throws IOException {
         FoundingFiles files = new FoundingFiles(config.directories().state());
         Optional<FoundingRecord> word = files.readWord();
@@ -64,7 +66,10 @@ public final class FoundingProcess {
                 .mayFound();
     }
 
-    /** With a marker the log has to be there, if only as a first start makes it; without one there may be such a beginning. */
+    /**
+     * Returns true if the node has no Raft log. With a marker, at least the initial Raft directory must exist. Without
+     * a marker, that initial directory does not count as a log.
+     */
     private boolean isLogMissing(boolean hasMarker) throws IOException, LogStartException {
         if (hasMarker) {
             return log().isLost();
@@ -72,7 +77,7 @@ public final class FoundingProcess {
         return recovery.isPresent() ? log().isUnusedAfterRecovery() : log().isUnused();
     }
 
-    /** Of the group in which this node takes part. */
+    /** Returns the directory of the Raft group to which this node belongs. */
     private RaftDirectory log() {
         return new RaftDirectory(
                 config.directories().raft(),
@@ -85,10 +90,11 @@ public final class FoundingProcess {
     }
 
     /**
-     * Blocks until all nodes of the founding are there, or up to a deadline if there is one, or as long as the invitations are good, and
-     * answers probes on the api address meanwhile, after a founding also beyond; see {@link FoundingResult.Proceed#stopAnswering}.
+     * Blocks until all initial members are present, until the deadline if there is one, or until the join tokens
+     * expire. Meanwhile it responds to probes on the API address, and continues to do so after a bootstrap; see
+     * {@link FoundingResult.Proceed#stopAnswering}.
      *
-     * @param isBootstrap was the agent started with {@code --bootstrap}?
+     * @param isBootstrap whether the agent was started with {@code --bootstrap}
      */
     public FoundingResult run(boolean isBootstrap) throws InterruptedException {
         try {
@@ -113,20 +119,23 @@ public final class FoundingProcess {
                     String.valueOf(e.getMessage()), AgentExit.PRECONDITION, mayBeLeftBehind());
         } catch (IOException | UncheckedIOException e) {
             return new FoundingResult.Refused(
-                    "whether this node has been initialised could not be read or written down: " + e.getMessage(),
+                    "could not read or write the initialisation state of this node: " + e.getMessage(),
                     AgentExit.PRECONDITION,
                     mayBeLeftBehind());
         }
     }
 
-    /** Its agent was ended before Raft's server could run: others of the same founding may be late. */
+    /**
+     * Returns true if this node bootstrapped the cluster but its agent stopped before the Raft server ever ran. Other
+     * nodes may still be completing the same bootstrap.
+     */
     private boolean hasJustFounded(FoundingFacts facts) throws IOException {
         return recovery.isEmpty()
                 && facts.marker().filter(marker -> !marker.hasJoined()).isPresent()
                 && log().hasNeverRun();
     }
 
-    /** Without founding anything. */
+    /** Starts or joins, without bootstrapping a cluster. */
     private FoundingResult start(FoundingFacts facts, ProbeResponder responder)
             throws IOException, LogStartException, InterruptedException {
         FoundingDecision decision = Founding.decide(facts);
@@ -143,7 +152,10 @@ public final class FoundingProcess {
         return decision.accept(new Conclusion(facts, responder, Optional.empty()));
     }
 
-    /** Before the marker: from then on Raft's server may run, and what it has voted for must not be missing. */
+    /**
+     * Creates the initial Raft directory. This must precede the marker, because the Raft server may run once the marker
+     * exists, and its votes must not go missing.
+     */
     private void begin(FoundingDecision decision) throws LogStartException {
         if (decision instanceof FoundingDecision.Found || decision instanceof FoundingDecision.Join) {
             log().begin();
@@ -153,12 +165,15 @@ public final class FoundingProcess {
     private Claims claims() {
         Set<NodeId> nodes = new HashSet<>(others.keySet());
         nodes.add(config.node());
-        // Whoever waits asks everybody at least once in this time.
+        // Every waiting agent probes all other nodes at least once in this period.
         Duration round = timing.probeTimeout().plus(timing.pause());
         return new Claims(nodes, round.multipliedBy(2), System::nanoTime);
     }
 
-    /** What cannot be read may say that the cluster goes on without this node, or in another group. */
+    /**
+     * Returns true if the unreadable state may record that the cluster continues without this node, or in another Raft
+     * group.
+     */
     private boolean mayBeLeftBehind() {
         return new RecoveryFiles(config.directories().state()).isConcerned();
     }
@@ -175,8 +190,8 @@ public final class FoundingProcess {
         }
         FoundingRecord word =
                 new FoundingRecord(config.cluster(), config.node(), FoundingRecord.newWord(), new TreeSet<>());
-        // Before anybody hears of it: a word that was told and forgotten would make this node a stranger to its own
-        // founding.
+        // Store the token before any other node sees it. A node that sent a token and then lost it would be excluded
+        // from its own bootstrap.
         files.writeWord(word);
         return facts(isBootstrap, marker, isRaftDirectoryEmpty, Optional.of(word));
     }
@@ -204,8 +219,7 @@ public final class FoundingProcess {
                     config.listen().api(), responder, transport, new FoundingJoins(config, responder));
         } catch (IOException e) {
             return new FoundingResult.Refused(
-                    "listen.api: cannot listen on " + config.listen().api() + ": "
-                            + deepest(e).getMessage(),
+                    "listen.api: could not listen on " + config.listen().api() + ": " + deepest(e).getMessage(),
                     AgentExit.PRECONDITION);
         }
         boolean isFounded = false;
@@ -228,13 +242,13 @@ public final class FoundingProcess {
         }
     }
 
-    /** gRPC says where it failed, its cause says why. */
+    /** Returns the root cause. The gRPC exception says only what failed, and its cause says why. */
     private static Throwable deepest(Throwable failure) {
         Throwable cause = failure.getCause();
         return cause == null ? failure : deepest(cause);
     }
 
-    /** Puts a decision into force. */
+    /** Carries out a bootstrap decision. */
     private final class Conclusion implements FoundingDecision.Handler<FoundingResult> {
         private final FoundingFacts facts;
         private final ProbeResponder responder;
@@ -258,8 +272,7 @@ public final class FoundingProcess {
             initialise(founded);
             LOG.atInfo()
                     .addKeyValue("node", config.node())
-                    .log("founded cluster " + config.cluster() + " with "
-                            + decision.words().size() + " voters");
+                    .log("created cluster " + config.cluster() + " with " + decision.words().size() + " voters");
             return new FoundingResult.Proceed(responder, Member.FIRST_INCARNATION, true, server, Optional.empty());
         }
 
@@ -268,7 +281,7 @@ public final class FoundingProcess {
             FoundingRecord word = facts.word().orElseThrow();
             FoundingRecord joined = word.withAll(new TreeSet<>(Set.of(word.word())));
             initialise(joined);
-            LOG.atInfo().addKeyValue("node", config.node()).log("joins cluster " + config.cluster());
+            LOG.atInfo().addKeyValue("node", config.node()).log("joining cluster " + config.cluster());
             return new FoundingResult.Proceed(responder, joined.raftIncarnation(), false, server, recovery);
         }
 
@@ -283,7 +296,7 @@ public final class FoundingProcess {
 
         @Override
         public FoundingResult await(FoundingDecision.Await decision) {
-            throw new IllegalStateException("waiting ends in a decision: " + decision);
+            throw new IllegalStateException("expected a final bootstrap decision, but got " + decision);
         }
 
         @Override

@@ -12,13 +12,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * What a node remembers of its founding.
+ * The state that a node stores about the bootstrap of its cluster.
  *
- * @param word this node's random word: another disk, another word
- * @param foundedWith the words of all voters, this node's among them; empty before the founding
- * @param recovery the recovery of the quorum whose Raft group this node takes part in; 0 for the group of the founding
- * @param raftIncarnation which of the node's Raft identities this is; {@link #hasJoined} tells what that means
- * @param foundsUntil the last day, since 1970, on which a start founds without {@code --bootstrap}; 0 when none does
+ * @param word this node's random bootstrap token; a node with a new disk has a new token
+ * @param foundedWith the tokens of all initial voters, including this node; empty before the bootstrap
+ * @param recovery the number of the quorum recovery that created this node's Raft group; 0 for the original group
+ * @param raftIncarnation the number of the node's Raft identity; see {@link #hasJoined}
+ * @param foundsUntil the last day, in days since 1970, on which a start bootstraps the cluster without
+ *     {@code --bootstrap}; 0 if no start does
  */
 record FoundingRecord(
         String cluster,
@@ -37,11 +38,11 @@ record FoundingRecord(
         if (!WORD.matcher(word).matches()
                 || !foundedWith.stream().allMatch(each -> WORD.matcher(each).matches())) {
             throw new IllegalArgumentException(
-                    "founding words are 32 hexadecimal digits, found " + word + " and " + foundedWith);
+                    "invalid bootstrap token " + word + " or token list " + foundedWith + ": expected 32 hexadecimal digits per token");
         }
         if (!foundedWith.isEmpty() && !foundedWith.contains(word)) {
             throw new IllegalArgumentException(
-                    "the words of the founding " + foundedWith + " lack this node's own " + word);
+                    "the bootstrap tokens " + foundedWith + " do not include this node's token " + word);
         }
     }
 
@@ -63,17 +64,20 @@ record FoundingRecord(
         return new FoundingRecord(cluster, node, word, foundedWith, recovery, raftIncarnation, day);
     }
 
-    /** A start now founds the cluster, as with {@code --bootstrap}. */
+    /** Returns true if a start today bootstraps the cluster, as if {@code --bootstrap} were given. */
     boolean foundsNow() {
         return foundedWith.isEmpty() && LocalDate.now(ZoneOffset.UTC).toEpochDay() <= foundsUntil;
     }
 
-    /** The group was there before this node, which was taken into it; nobody else begins with a later incarnation. */
+    /**
+     * Returns true if this node was added to an existing Raft group. Only such a node starts with an incarnation above
+     * the first.
+     */
     boolean hasJoined() {
         return raftIncarnation > Member.FIRST_INCARNATION;
     }
 
-    /** Taken in, and not started since. */
+    /** Returns true if this node has been added to a cluster and has not started since. */
     boolean isJoining() {
         return hasJoined() && foundedWith.isEmpty();
     }
@@ -88,7 +92,10 @@ record FoundingRecord(
         return new FoundingRecord(cluster, node, word, words, recovery, raftIncarnation);
     }
 
-    /** In the group that this recovery makes every survivor has its first identity. */
+    /**
+     * Returns the record for the Raft group that the given recovery creates, in which every surviving node has the
+     * first incarnation.
+     */
     FoundingRecord withRecovery(int number) {
         return new FoundingRecord(cluster, node, word, foundedWith, number, Member.FIRST_INCARNATION);
     }

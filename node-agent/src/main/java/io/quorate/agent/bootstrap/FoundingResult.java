@@ -5,19 +5,19 @@ import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.consensus.ratis.LogStartException;
 import java.util.Optional;
 
-/** What became of it. */
+/** The outcome of the bootstrap process: the Raft server may start, or the start is refused. */
 public sealed interface FoundingResult {
 
     <R> R accept(Handler<R> handler);
 
-    /** One method for each result. */
+    /** A visitor with one method for each kind of result. */
     interface Handler<R> {
         R proceed(Proceed result);
 
         R refused(Refused result);
     }
 
-    /** The marker is on the disk: the Raft server may start, now or at any later start of this agent. */
+    /** The marker file is on disk, so the Raft server may start, now or at any later start of this agent. */
     final class Proceed implements FoundingResult {
         private final ProbeResponder responder;
         private final int raftIncarnation;
@@ -38,25 +38,29 @@ public sealed interface FoundingResult {
             this.recovery = recovery;
         }
 
-        /** The order that made the group which this node takes part in; empty for the group of the founding. */
+        /** Returns the recovery order that created this node's Raft group, or empty for the original group. */
         public Optional<RecoveryOrder> recovery() {
             return recovery.map(RecoveryStart::order);
         }
 
-        /** Under which of its Raft identities the node takes part. */
+        /** Returns the incarnation number of the Raft identity that this node uses. */
         public int raftIncarnation() {
             return raftIncarnation;
         }
 
-        /** The node is about to leave its group for the one of a recovery: whatever lease it had is over. */
+        /**
+         * Returns true if the node is about to move to the Raft group of a quorum recovery, which ends any lease that
+         * it held.
+         */
         public boolean isMoving() {
             return recovery.filter(RecoveryStart::isDue).isPresent();
         }
 
         /**
-         * The log has been opened: a node that has moved to the group of a recovery never comes back to the one before.
+         * Records that the Raft log has been opened, so that a node that has moved to a recovered group never returns
+         * to the previous one.
          *
-         * @throws LogStartException if that cannot be written down
+         * @throws LogStartException if the marker file cannot be written
          */
         public void logOpened() throws LogStartException {
             if (recovery.isPresent()) {
@@ -64,19 +68,23 @@ public sealed interface FoundingResult {
             }
         }
 
-        /** For the agent's full service. */
+        /** Returns the probe responder, which the agent's regular API server continues to use. */
         public ProbeResponder responder() {
             return responder;
         }
 
-        /** The marker was written just now, and the Raft directory is empty; false when the node comes back to its log. */
+        /**
+         * Returns true if the marker was just written and the Raft directory is empty, and false if the node restarts
+         * with an existing Raft log.
+         */
         public boolean isFoundedNow() {
             return isFoundedNow;
         }
 
         /**
-         * Frees the api address. Until then slower nodes of the same founding get their answers, without which they, and with them the
-         * Raft majority, could not start: call it right before the full service listens, which answers from then on. Idempotent.
+         * Stops the temporary bootstrap server and frees the API address. Slower nodes of the same bootstrap need its
+         * responses to start and form a Raft majority, so call this just before the regular API server starts
+         * listening. This method is idempotent.
          */
         public void stopAnswering() throws InterruptedException {
             if (server.isPresent()) {
@@ -93,8 +101,9 @@ public sealed interface FoundingResult {
     /**
      * The Raft server must not be started.
      *
-     * @param message for a person: what is wrong and what to do
-     * @param isLeftBehind the cluster goes on without this node, or that is not known: its PostgreSQL must not write
+     * @param message the problem and its remedy, for the operator
+     * @param isLeftBehind whether the cluster continues, or may continue, without this node; its PostgreSQL server must
+     *     then not accept writes
      */
     record Refused(String message, AgentExit exit, boolean isLeftBehind) implements FoundingResult {
         Refused(String message, AgentExit exit) {

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the other voters of a founding again and again, and says whom it waits for. For one thread. */
+/** Repeatedly probes the other initial voters during a bootstrap, and logs which ones are missing. Not thread-safe. */
 final class FoundingRounds {
     private static final Logger LOG = LoggerFactory.getLogger(FoundingRounds.class);
 
@@ -25,7 +25,12 @@ final class FoundingRounds {
     private final Claims claims;
     private final Reminder reminder = new Reminder(System::nanoTime);
 
-    /** @param isByInvitation no option has told this start to found: it does so as long as the invitations are good */
+    /**
+     * Creates the probe loop.
+     *
+     * @param isByInvitation whether the bootstrap was requested without a command-line option, in which case it
+     *     continues only while the join tokens are valid
+     */
     FoundingRounds(
             FoundingFacts facts,
             FoundingTiming timing,
@@ -43,7 +48,10 @@ final class FoundingRounds {
         this.claims = claims;
     }
 
-    /** Blocks until all have answered, somebody's answer forbids it, or the time is over. Never {@link FoundingDecision.Await}. */
+    /**
+     * Blocks until all voters have responded, a response rules out the bootstrap, or the time limit is reached. Never
+     * returns {@link FoundingDecision.Await}.
+     */
     FoundingDecision decide() throws InterruptedException {
         long start = System.nanoTime();
         while (true) {
@@ -51,7 +59,7 @@ final class FoundingRounds {
             if (!(decision instanceof FoundingDecision.Await await)) {
                 return decision;
             }
-            // Who was invited comes when a person has got to it.
+            // A node with a join token appears only when an operator gets around to starting it.
             boolean isTooLate = isByInvitation && !isInvitationGood();
             if (isTooLate || timing.isOver(start)) {
                 return givenUp(await, isTooLate);
@@ -62,13 +70,14 @@ final class FoundingRounds {
     }
 
     /**
-     * After this node has founded, and before its Raft server runs for the first time: until the others have founded, or one of them runs. An
-     * agent that was ended after it had answered, and before it could write the founding down, comes back as another process: it is told
-     * that it is waited for, and that nobody has voted yet.
+     * Waits until the other voters have completed the bootstrap, or one of them runs its Raft server. This is called
+     * after this node has bootstrapped and before its Raft server first runs. An agent that stopped after responding,
+     * but before writing its marker, returns as a new process. It then learns from this node that it is expected and
+     * that no vote has been cast yet.
      */
     void awaitLaggards(ProbeResponder responder) throws InterruptedException {
         awaitOthers(responder);
-        // Not where the agent is to end instead.
+        // This is skipped if the wait was interrupted because the agent is shutting down.
         responder.tellItRuns();
     }
 
@@ -79,22 +88,23 @@ final class FoundingRounds {
             if (System.nanoTime() - start >= timing.laggards().toNanos()) {
                 LOG.atWarn()
                         .addKeyValue("node", facts.node())
-                        .log("the cluster begins without " + missing
-                                + ", which has not founded it yet. If it is refused"
-                                + " later, 'clusterctl member replace' takes it in anew");
+                        .log("starting the cluster without " + missing + ", which did not complete the bootstrap in time. If such a node is refused later, add it again with 'clusterctl member replace'");
                 return;
             }
             responder.tellWhoIsLate(missing);
             if (reminder.isDue(missing.stream().map(NodeId::name).toList())) {
                 LOG.atInfo()
                         .addKeyValue("node", facts.node())
-                        .log("the cluster begins when " + missing + " has founded it, too");
+                        .log("waiting for " + missing + " to complete the bootstrap before starting the cluster");
             }
             rest.pause(timing.pause());
         }
     }
 
-    /** Takes those that have founded from the missing. Who runs has stopped waiting, or does not know of it. */
+    /**
+     * Removes the initialised nodes from {@code missing}, and returns true if any of them runs its Raft server. Such a
+     * node has stopped waiting, or does not know about this wait.
+     */
     private static boolean isAnybodyRunning(Map<NodeId, ProbeAnswer> answers, Set<NodeId> missing) {
         boolean isRunning = false;
         for (Map.Entry<NodeId, ProbeAnswer> each : answers.entrySet()) {
@@ -126,18 +136,11 @@ final class FoundingRounds {
                 .forEach(
                         rivals -> LOG.atWarn().addKeyValue("node", facts.node()).log(rivals));
         if (!await.voters().isEmpty()) {
-            LOG.atInfo().addKeyValue("node", facts.node()).log("founding waits for " + await.voters());
+            LOG.atInfo().addKeyValue("node", facts.node()).log("bootstrap is waiting for " + await.voters());
         }
     }
 
     private FoundingDecision givenUp(FoundingDecision.Await await, boolean wasInvited) {
-        return new FoundingDecision.Refuse("founding the cluster needs the answer of every configured voter, and "
-                + (wasInvited
-                        ? "as long as the invitations were good"
-                        : "within " + timing.deadline().orElseThrow().toSeconds() + " s")
-                + " these are missing: " + await.voters()
-                + await.rivals().stream().map(rivals -> "; " + rivals).collect(Collectors.joining())
-                + ". Start every node with --bootstrap, or give 'quorate-agent init' once more and invite them again; a"
-                + " node that is not there yet must not be in peers");
+        return new FoundingDecision.Refuse("could not create the cluster: every configured voter must respond " + (wasInvited ? "before the join tokens expire" : "within " + timing.deadline().orElseThrow().toSeconds() + " s") + ", but these are missing: " + await.voters() + await.rivals().stream().map(rivals -> "; " + rivals).collect(Collectors.joining()) + ". Start every node with --bootstrap, or run 'quorate-agent init' again and use the new join tokens. Do not list a node in peers before it exists");
     }
 }

@@ -24,7 +24,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Answers probes on the api address, and machines that are invited, until the agent's full service takes the address over. */
+/**
+ * A temporary server on the API address. It responds to probes and to machines with a join token, until the agent's
+ * regular API server takes over the address.
+ */
 final class FoundingServer {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
@@ -37,9 +40,10 @@ final class FoundingServer {
     }
 
     /**
-     * Listens when it returns.
+     * Starts the server, which is listening when this method returns.
      *
-     * @param joins for machines that are invited to the founding, who are few: no thread of its own is worth their questions either
+     * @param joins the services for machines that join during the bootstrap; their requests are too rare to need a
+     *     separate thread
      */
     static FoundingServer start(
             Address address, ProbeResponder responder, AgentTransport transport, BindableService... joins)
@@ -49,7 +53,7 @@ final class FoundingServer {
             NettyServerBuilder builder = transport
                     .protect(threads.builder(address.toSocketAddress()))
                     .addService(ServerInterceptors.intercept(new ProbeService(responder), new AskerAddress()))
-                    // The answer lies in memory: no thread of its own is worth it.
+                    // Responses come from memory, so no separate thread is needed.
                     .directExecutor();
             List.of(joins).forEach(builder::addService);
             return new FoundingServer(builder.build().start(), threads);
@@ -59,7 +63,10 @@ final class FoundingServer {
         }
     }
 
-    /** Answers what it has been asked already. The address is free when it returns. Idempotent. */
+    /**
+     * Completes the pending calls and stops the server. The address is free when this method returns. This method is
+     * idempotent.
+     */
     void stop() throws InterruptedException {
         server.shutdown();
         if (!server.awaitTermination(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -68,7 +75,7 @@ final class FoundingServer {
         threads.awaitEnd(server, STOP_TIMEOUT);
     }
 
-    /** Where a call comes from, as far as this machine can tell. */
+    /** Stores the source address of a call, as seen by this machine, in the gRPC context. */
     private static final class AskerAddress implements ServerInterceptor {
         static final Context.Key<String> KEY = Context.keyWithDefault("quorate-asker-address", "");
 

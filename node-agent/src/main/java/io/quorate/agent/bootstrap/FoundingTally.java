@@ -10,7 +10,9 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The answers of the other voters, sorted by what they mean for a node that would found. */
+/**
+ * Collects the probe responses of the other voters, and decides from them whether this node may bootstrap the cluster.
+ */
 final class FoundingTally {
     private final FoundingRecord own;
     private final String ownClaimant;
@@ -18,7 +20,7 @@ final class FoundingTally {
     private final List<String> refusals = new ArrayList<>();
     private final Set<Set<String>> foundings = new HashSet<>();
     private final SortedMap<NodeId, String> awaited = new TreeMap<>();
-    /** Those of them that have answered, and not met this agent where its node should be. */
+    /** The voters that have responded, but have not reached this agent at its node's address. */
     private final SortedMap<NodeId, String> unmet = new TreeMap<>();
 
     private final SortedSet<String> words = new TreeSet<>();
@@ -28,9 +30,11 @@ final class FoundingTally {
     private int voters = 1;
 
     /**
-     * @param own word of this node
-     * @param ownClaimant that of this process
-     * @param met whom it has met
+     * Creates an empty tally.
+     *
+     * @param own the record with this node's bootstrap token
+     * @param ownClaimant the random ID of this process
+     * @param met the other waiting processes that this process has seen
      */
     FoundingTally(FoundingRecord own, String ownClaimant, List<Claim> met) {
         this.own = own;
@@ -46,8 +50,8 @@ final class FoundingTally {
     }
 
     /**
-     * A refusal counts more than anything that is still awaited, and so does a founding that this node took part in: whoever has
-     * founded had the answers of all, this node's included.
+     * Returns the decision. A refusal takes precedence over missing responses. So does a completed bootstrap that
+     * includes this node, because a node that completed it had responses from all voters, including this one.
      */
     FoundingDecision decide() {
         if (!refusals.isEmpty()) {
@@ -66,14 +70,12 @@ final class FoundingTally {
     private FoundingDecision joinFounding() {
         if (foundings.size() > 1) {
             return new FoundingDecision.Refuse(
-                    "the other nodes were initialised in different foundings: empty the state, Raft and"
-                            + " data directories of the nodes that are wrong, and take them in as new members");
+                    "the other nodes were initialised by different bootstraps: empty the state, Raft and data directories of the nodes that do not belong to the cluster, and add them as new members");
         }
         Set<String> foundedWith = foundings.iterator().next();
         if (foundedWith.size() != voters) {
             return new FoundingDecision.Refuse(
-                    "the cluster was founded by " + foundedWith.size() + " voters, and peers of this"
-                            + " node's configuration lists " + voters + ": peers must be the same on every node");
+                    "the cluster was created with " + foundedWith.size() + " voters, but peers in this node's configuration lists " + voters + ": peers must be the same on every node");
         }
         return wasThere || (!pasts.containsValue(Past.POSSIBLE) && hasNobodyVoted())
                 ? new FoundingDecision.Found(new TreeSet<>(foundedWith))
@@ -81,31 +83,28 @@ final class FoundingTally {
     }
 
     /**
-     * So many wait for this very agent, and have never voted, that the rest is no majority, also with this node: whatever its disk has
-     * forgotten, nothing came of it.
+     * Returns true if so many voters are waiting for this agent, and have never voted, that the rest cannot form a
+     * majority even with this node. Any vote that this node's disk has lost then had no effect.
      */
     private boolean hasNobodyVoted() {
         return 2 * (voters - waitingForThis) <= voters;
     }
 
     /**
-     * This process was not there when the others founded. Either the agent was started again in that moment, or the disk is a copy from before, and
-     * what the node has voted for since is forgotten.
+     * Decides for a process that was not running when the other nodes bootstrapped. Either the agent restarted at that
+     * moment, or the disk is an older copy that lacks the votes cast since.
      */
     private FoundingDecision joinLate(Set<String> foundedWith) {
         if (pasts.containsValue(Past.POSSIBLE)) {
-            return new FoundingDecision.Refuse("cluster " + own.cluster() + " has been founded, and " + own.node()
-                    + " may have voted in it since: this machine's disks are from before that, or its first start comes too late."
-                    + " 'clusterctl member replace " + own.node()
-                    + "' takes it in anew, then 'clusterctl member invite "
-                    + own.node() + "' prints the line for it");
+            return new FoundingDecision.Refuse("cluster " + own.cluster() + " already exists, and " + own.node() + " may have voted in it: this machine's disks predate the bootstrap, or its first start is too late. Run 'clusterctl member replace " + own.node() + "' to add the node again, then 'clusterctl member invite " + own.node() + "' to print its join command");
         }
-        // A second machine of this name is not where its node should be, whatever is known of that.
+        // Whatever the node's history, a second machine with the same name must wait, because it is not reachable at
+        // the node's address.
         SortedMap<NodeId, String> unsure = new TreeMap<>(unmet);
         boolean isKnown = pasts.containsValue(Past.NEVER) || hasNobodyAgreed();
         pasts.forEach((voter, past) -> {
             if (past != Past.NOT_TOLD && !isKnown) {
-                unsure.put(voter, "cannot tell yet whether " + own.node() + " has taken part already");
+                unsure.put(voter, "cannot determine yet whether " + own.node() + " has already taken part in the Raft group");
             }
         });
         return unsure.isEmpty()
@@ -114,8 +113,9 @@ final class FoundingTally {
     }
 
     /**
-     * Every majority has another node than this one in it, and would have left something there. Those that have founded are too few to elect a leader
-     * who could tell more: they wait for this node, and it must not wait for them.
+     * Returns true if no majority can have committed anything, because every majority includes another node, which
+     * would have stored it. The initialised nodes are then too few to elect a leader that could know more. They are
+     * waiting for this node, so it must not wait for them.
      */
     private boolean hasNobodyAgreed() {
         return awaited.isEmpty()
@@ -123,7 +123,7 @@ final class FoundingTally {
                 && pasts.values().stream().allMatch(past -> past == Past.NOTHING_STORED || past == Past.NOT_TOLD);
     }
 
-    /** What each kind of answer adds. */
+    /** Adds each kind of response to the tally. */
     private final class Counter implements ProbeAnswer.Handler<Runnable> {
         private final NodeId voter;
 
@@ -143,8 +143,7 @@ final class FoundingTally {
             }
             if (words.contains(answer.word())) {
                 return () -> refusals.add(
-                        voter + " has the same founding word as another node: a state directory was copied;"
-                                + " give every node an empty one of its own");
+                        voter + " has the same bootstrap token as another node, so a state directory was copied: give every node its own empty state directory");
             }
             return () -> {
                 words.add(answer.word());
@@ -152,12 +151,15 @@ final class FoundingTally {
                 answer.claims().forEach(rivals::add);
                 waitingForThis += haveReachedThis(answer.claims()) ? 1 : 0;
                 if (!answer.claimant().isEmpty() && !haveReachedThis(answer.claims())) {
-                    unmet.put(voter, "has not reached this agent yet, where " + own.node() + " should answer");
+                    unmet.put(voter, "has not reached this agent at the address of " + own.node() + " yet");
                 }
             };
         }
 
-        /** By the address of its node: a second machine of the same name has another one. */
+        /**
+         * Returns true if the claims show that this process was reached at its node's address. A second machine with
+         * the same name has a different address.
+         */
         private boolean haveReachedThis(List<Claim> claims) {
             return claims.stream()
                     .anyMatch(claim -> claim.isReached()
@@ -176,17 +178,13 @@ final class FoundingTally {
                 };
             }
             return () ->
-                    refusals.add(voter + " has been initialised already, in a founding that this node had no part in: "
-                            + Founding.NEVER_A_SECOND
-                            + ". If this node lost its disks, or is new, take it in as a new member instead of"
-                            + " starting it with --bootstrap");
+                    refusals.add(voter + " is already initialised by a bootstrap that did not include this node, so the start is refused; " + Founding.NEVER_A_SECOND + ". If this node lost its disks or is new, add it as a new member instead of starting it with --bootstrap");
         }
 
         @Override
         public Runnable foreign(ProbeAnswer.Foreign answer) {
             return () ->
-                    refusals.add("at the address of " + voter + " answers node '" + answer.node() + "' of cluster '"
-                            + answer.cluster() + "': the cluster's name and peers must be the same on every node");
+                    refusals.add("the address of " + voter + " is used by node '" + answer.node() + "' of cluster '" + answer.cluster() + "': the cluster name and peers must be the same on every node");
         }
     }
 }

@@ -4,12 +4,14 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How patient a founding is.
+ * The timeouts of a bootstrap.
  *
- * @param deadline after this without all answers it is given up; empty: never, hosts are started in any order
- * @param pause between two rounds of questions
- * @param probeTimeout for one answer
- * @param laggards how long a node that has founded waits for those that were there and have not
+ * @param deadline how long to wait for all responses before giving up; empty to wait indefinitely, because hosts may
+ *     start in any order
+ * @param pause the pause between two rounds of probes
+ * @param probeTimeout the timeout of one probe
+ * @param laggards how long a node that has bootstrapped waits for nodes that responded but have not completed the
+ *     bootstrap
  */
 public record FoundingTiming(Optional<Duration> deadline, Duration pause, Duration probeTimeout, Duration laggards) {
     public static final FoundingTiming DEFAULT =
@@ -19,7 +21,11 @@ public record FoundingTiming(Optional<Duration> deadline, Duration pause, Durati
         return new FoundingTiming(end, pause, probeTimeout, laggards);
     }
 
-    /** @param start by {@link System#nanoTime} */
+    /**
+     * Returns true if the deadline has passed.
+     *
+     * @param start the start time, from {@link System#nanoTime}
+     */
     boolean isOver(long start) {
         return deadline.filter(end -> System.nanoTime() - start >= end.toNanos())
                 .isPresent();

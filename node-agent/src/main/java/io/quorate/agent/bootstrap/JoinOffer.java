@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** What a cluster gives to a machine that it has invited, and what that does with its state directory. It holds secrets, and prints none. */
+/**
+ * The cluster's response to a machine that presented a join token, and the operation that stores it in the state
+ * directory. It contains secrets, which are never printed.
+ */
 public final class JoinOffer {
     private final JoinReply reply;
     private final Address host;
@@ -34,7 +37,7 @@ public final class JoinOffer {
 
     static JoinOffer of(JoinReply reply, Address host) throws JoinRefusal {
         if (!reply.hasEquipment()) {
-            throw new JoinRefusal(host + " gives nothing to invited machines: its agent is of an older release");
+            throw new JoinRefusal(host + " does not support join tokens: its agent is an older version");
         }
         try {
             List<Member> members = new ArrayList<>();
@@ -43,7 +46,7 @@ public final class JoinOffer {
             }
             return new JoinOffer(reply, host, MemberCodec.fromProto(reply.getMember()), members);
         } catch (CodecException e) {
-            throw new JoinRefusal("the cluster's answer cannot be used: " + e.getMessage());
+            throw new JoinRefusal("invalid response from the cluster: " + e.getMessage());
         }
     }
 
@@ -55,36 +58,40 @@ public final class JoinOffer {
         return equipment().getCluster();
     }
 
-    /** This machine, as the cluster knows it. */
+    /** Returns the member record that the cluster has for this machine. */
     public Member self() {
         return self;
     }
 
-    /** All of them. */
+    /** Returns all members of the cluster. */
     public List<Member> members() {
         return members;
     }
 
-    /** For the agent's file. */
+    /** Returns the settings for the agent configuration file. */
     public Map<String, String> settings() {
         return equipment().getSettingsMap();
     }
 
-    /** The content of one of the secrets. */
+    /** Returns the content of the secret with the given name. */
     public byte[] secret(String name) throws JoinRefusal {
         ByteString content = equipment().getSecretsMap().get(name);
         if (content == null) {
-            throw new JoinRefusal(host + " has not given " + name + ": its agent is of another release");
+            throw new JoinRefusal(host + " did not send the secret " + name + ": its agent is a different version");
         }
         return content.toByteArray();
     }
 
-    /** The cluster has not begun yet, and this node is one of its first. */
+    /** Returns true if the cluster is still being created and this node is one of its initial members. */
     public boolean isFounding() {
         return self.raftIncarnation() == Member.FIRST_INCARNATION;
     }
 
-    /** Changes nothing. @throws JoinRefusal if this node has taken part in a cluster, or its agent runs */
+    /**
+     * Checks that this node can join, without changing anything.
+     *
+     * @throws JoinRefusal if this node has already been part of a cluster, or its agent is running
+     */
     public void check(AgentConfig config) throws JoinRefusal {
         new Joining(config).check();
         if (isFounding()) {
@@ -92,16 +99,20 @@ public final class JoinOffer {
         }
     }
 
-    /** After the secrets have been written: the next start of the agent founds, or joins. Durable when it returns. */
+    /**
+     * Durably prepares the next start of the agent to bootstrap or join the cluster. Call this after the secrets have
+     * been written.
+     */
     public void take(AgentConfig config) throws JoinRefusal, IdentityException, IOException, InterruptedException {
         if (isFounding()) {
-            // By this machine's clock, which the start goes by: the host's may be another.
+            // Use this machine's clock, because the agent checks the date against it at startup. The clock of the
+            // responding host may differ.
             new FirstStart(config).prepare(LocalDate.now(ZoneOffset.UTC).toEpochDay() + 1);
             return;
         }
         if (OwnTransport.ofJoining(config, List.of(host)).stage() == Stage.PLAINTEXT) {
             throw new JoinRefusal(
-                    "this machine's configuration says 'transport: plaintext', and the cluster speaks TLS");
+                    "this machine's configuration specifies 'transport: plaintext', but the cluster uses TLS");
         }
         List<Address> others = members.stream()
                 .filter(member -> !member.id().equals(self.id()))
@@ -112,6 +123,6 @@ public final class JoinOffer {
 
     @Override
     public String toString() {
-        return "what makes " + self.id() + " a node of cluster " + cluster();
+        return "join offer for node " + self.id() + " of cluster " + cluster();
     }
 }

@@ -28,15 +28,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 
-/** Asks members of a running cluster for what a new node needs; the coordinator answers, and the others say where it is. */
+/**
+ * Requests the information that a new node needs from a running cluster. The coordinator responds, and other members
+ * redirect to it.
+ */
 public final class JoinQuestion {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    /** An invitation names one member, which may have been started a moment ago, and nobody else yet. */
+    /**
+     * How long to retry with a join token. The token comes with the address of only one member, which may have just
+     * started.
+     */
     private static final Duration INVITED = Duration.ofSeconds(30);
 
     private static final Duration PAUSE = Duration.ofMillis(500);
 
-    /** Written by the agents' API: {@code name host:port}, or empty. */
+    /**
+     * The trailer in which the agent API names the coordinator, as {@code name host:port}. It is empty if there is no
+     * coordinator.
+     */
     private static final Metadata.Key<String> COORDINATOR =
             Metadata.Key.of("quorate-coordinator", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -45,7 +54,11 @@ public final class JoinQuestion {
     private final List<String> refusals = new ArrayList<>();
     private final Deque<Address> open = new ArrayDeque<>();
 
-    /** @param members api addresses of some of them */
+    /**
+     * Creates a request for a node that is already configured.
+     *
+     * @param members the API addresses of some cluster members
+     */
     public JoinQuestion(String cluster, String node, Collection<Address> members, AgentTransport transport) {
         this(JoinRequest.newBuilder().setCluster(cluster).setNode(node).build(), members, transport::dial);
     }
@@ -58,9 +71,9 @@ public final class JoinQuestion {
     }
 
     /**
-     * The same for a machine that has nothing but an invitation.
+     * Sends the request for a machine that has only a join token.
      *
-     * @param member whom the invitation came with
+     * @param member the address that was printed with the join token
      */
     public static JoinOffer ask(Invitation invitation, Address member) throws JoinRefusal {
         JoinRequest request =
@@ -70,9 +83,9 @@ public final class JoinQuestion {
     }
 
     /**
-     * Blocks for some seconds for each member that does not answer.
+     * Sends the request. Blocks for a few seconds for each member that does not respond.
      *
-     * @throws JoinRefusal if the cluster refuses, or nobody could answer
+     * @throws JoinRefusal if the cluster refuses the request, or no member could process it
      */
     public JoinReply ask() throws JoinRefusal {
         Set<Address> asked = new HashSet<>();
@@ -87,7 +100,7 @@ public final class JoinQuestion {
                 learn(address, e);
             }
         }
-        throw new JoinRefusal("no coordinator was found: " + String.join("; ", refusals), true);
+        throw new JoinRefusal("could not find the coordinator: " + String.join("; ", refusals), true);
     }
 
     private JoinReply ask(Address address) {
@@ -114,7 +127,7 @@ public final class JoinQuestion {
         }
     }
 
-    /** No answer in time, or nobody coordinates yet. */
+    /** Returns true if the failure is transient: the call timed out, or there is no coordinator yet. */
     private static boolean mayPass(StatusRuntimeException failure) {
         Metadata trailers = failure.getTrailers();
         return failure.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
@@ -127,7 +140,7 @@ public final class JoinQuestion {
         String hint = trailers == null ? null : trailers.get(COORDINATOR);
         boolean isRefusal = status.getCode() == Status.Code.FAILED_PRECONDITION
                 || status.getCode() == Status.Code.INVALID_ARGUMENT
-                // What one says of an invitation, all would.
+                // If one member rejects a join token, all members would.
                 || (status.getCode() == Status.Code.UNAUTHENTICATED && isInvited());
         if (hint == null && isRefusal) {
             throw new JoinRefusal(String.valueOf(status.getDescription()));
@@ -149,13 +162,13 @@ public final class JoinQuestion {
         }
         for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {
-                return "does not listen: start its agent first";
+                return "is not listening: start its agent first";
             }
             if (cause instanceof UnknownHostException) {
-                return "this host is not known here";
+                return "could not resolve the host name";
             }
             if (cause instanceof NotSslRecordException) {
-                return "speaks plaintext: its agent has no authority, or its file says 'transport: plaintext'";
+                return "does not use TLS: its agent has no certificate authority, or is configured with 'transport: plaintext'";
             }
         }
         return status.getDescription() == null ? status.getCode().toString() : status.getDescription();

@@ -1,6 +1,6 @@
 package io.quorate.agent.bootstrap;
 
-/** Why a node cannot join; the message is for a person. */
+/** Thrown when a node cannot join the cluster. The message is meant for the operator. */
 public final class JoinRefusal extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -10,7 +10,11 @@ public final class JoinRefusal extends Exception {
         this(message, false);
     }
 
-    /** @param mayPass nobody has said no: the same may be possible in a while */
+    /**
+     * Creates the exception.
+     *
+     * @param mayPass whether the failure is transient: no member has refused the request, so a retry may succeed
+     */
     JoinRefusal(String message, boolean mayPass) {
         super(message);
         this.mayPass = mayPass;

@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Prepares the first start of a node that was added to a running cluster: what the cluster says of it is written into the state
- * directory. Until that start the same can be done again.
+ * Prepares the first start of a node that was added to a running cluster, by writing the cluster's information about
+ * the node to the state directory. This can be repeated until the first start.
  */
 public final class Joining {
     private final AgentConfig config;
@@ -34,9 +34,10 @@ public final class Joining {
     }
 
     /**
-     * Changes nothing.
+     * Checks that this node can join, without changing anything.
      *
-     * @throws JoinRefusal if an agent runs here, or this node has a Raft log: then it belongs to a group, unless that went on without it
+     * @throws JoinRefusal if an agent is running here, or if this node has a Raft log and so belongs to a Raft group,
+     *     unless that group was recovered without it
      */
     public void check() throws JoinRefusal {
         try {
@@ -46,18 +47,19 @@ public final class Joining {
             Optional<Path> log = isLeftBehind() ? Optional.empty() : log();
             if (log.isPresent()) {
                 throw new JoinRefusal(
-                        "the Raft directory " + config.directories().raft()
-                                + " holds a log, or something else (" + log.get()
-                                + "): if this node lost nothing, start its agent; else move that directory away first");
+                        "Raft directory " + config.directories().raft() + " contains a Raft log or other files (" + log.get() + "): if this node has not lost any state, start its agent; otherwise move the directory away first");
             }
         } catch (RecoveryRefusal e) {
-            throw new JoinRefusal("whether an agent runs here cannot be told: " + e.getMessage());
+            throw new JoinRefusal("could not determine whether an agent is running on this machine: " + e.getMessage());
         } catch (IOException e) {
-            throw new JoinRefusal("what this node has taken part in cannot be read: " + e.getMessage());
+            throw new JoinRefusal("could not determine whether this node has been part of a cluster: " + e.getMessage());
         }
     }
 
-    /** A file that may be one's. A first start that was broken off before the marker has only made the directory. */
+    /**
+     * Returns a file that may belong to a Raft log. A first start that was aborted before it wrote the marker has
+     * created only the directory.
+     */
     private Optional<Path> log() throws IOException {
         Path raft = config.directories().raft();
         String group = recovery.readOrder().map(RecoveryOrder::name).orElse("");
@@ -66,7 +68,10 @@ public final class Joining {
                 : new RaftDirectory(raft, config.cluster(), group).anythingUsedAfterRecovery();
     }
 
-    /** As at a start: once it takes part in a later group, the one that went on without it is over, too. */
+    /**
+     * Returns true if the quorum was recovered without this node. As at startup, this no longer applies once the node
+     * belongs to a later Raft group.
+     */
     private boolean isLeftBehind() throws IOException {
         int present = files.readMarker().map(FoundingRecord::recovery).orElse(0);
         int ordered = recovery.readOrder().map(RecoveryOrder::number).orElse(0);
@@ -74,12 +79,12 @@ public final class Joining {
     }
 
     /**
-     * Durable when it returns; the next start of the agent joins.
+     * Durably stores the coordinator's response, so that the next start of the agent joins the cluster.
      *
-     * @param reply what the coordinator has said
-     * @param members api addresses of some of them, for the first start to ask again
-     * @return as what the cluster knows this node
-     * @throws JoinRefusal if that does not fit the configuration, or cannot be written down
+     * @param reply the coordinator's response
+     * @param members the API addresses of some members, which the first start contacts again
+     * @return the member record that the cluster has for this node
+     * @throws JoinRefusal if the record does not match the configuration, or cannot be stored
      */
     public Member take(JoinReply reply, Collection<Address> members) throws JoinRefusal {
         try {
@@ -89,7 +94,7 @@ public final class Joining {
             Optional<RecoveryOrder> order = reply.getRecoveryOrder().isEmpty()
                     ? Optional.empty()
                     : Optional.of(RecoveryOrder.parse(reply.getRecoveryOrder()));
-            // First: with a marker and without its log this node starts in no group at all.
+            // Delete the marker first, because a node with a marker but no Raft log refuses to start in any group.
             files.forget();
             if (order.isPresent()) {
                 begin(order.get());
@@ -107,25 +112,26 @@ public final class Joining {
         } catch (LogStartException e) {
             throw new JoinRefusal(String.valueOf(e.getMessage()));
         } catch (CodecException | RecoveryRefusal e) {
-            throw new JoinRefusal("the cluster's answer cannot be used: " + e.getMessage());
+            throw new JoinRefusal("invalid response from the cluster: " + e.getMessage());
         } catch (IOException e) {
-            throw new JoinRefusal("the answer cannot be written into the state directory: " + e.getMessage());
+            throw new JoinRefusal("could not write the cluster's response to the state directory: " + e.getMessage());
         }
     }
 
-    /** What is left of the group before the recovery is put aside. */
+    /** Retires the remains of the Raft group from before the recovery, and stores the recovery order. */
     private void begin(RecoveryOrder order) throws IOException, LogStartException {
         new RaftDirectory(config.directories().raft(), config.cluster(), order.name()).retireOthers();
         recovery.writeOrder(order);
     }
 
-    /** Under this identity it may have voted: with an empty log it would have forgotten for whom. */
+    /**
+     * Rejects a Raft identity that this node has used before. The node may have voted under it, and an empty log would
+     * lack that vote.
+     */
     private void requireNew(Member recorded) throws IOException, JoinRefusal {
         int known = files.readMarker().map(FoundingRecord::raftIncarnation).orElse(0);
         if (known == recorded.raftIncarnation() && !isLeftBehind()) {
-            throw new JoinRefusal(config.node()
-                    + " has joined already, and its log is lost: take it in anew with 'clusterctl member replace "
-                    + config.node() + "'");
+            throw new JoinRefusal(config.node() + " has already joined the cluster and has lost its Raft log: add it again with 'clusterctl member replace " + config.node() + "'");
         }
     }
 
@@ -135,8 +141,7 @@ public final class Joining {
                 || !recorded.raftAddress().equals(configured.raftAddress())
                 || !recorded.apiAddress().equals(configured.apiAddress())
                 || !recorded.postgresAddress().equals(configured.postgresAddress())) {
-            throw new JoinRefusal("the cluster knows " + config.node() + " as " + addresses(recorded)
-                    + ", peers of the configuration as " + addresses(configured) + ": both must be the same");
+            throw new JoinRefusal("the cluster has recorded " + config.node() + " as " + addresses(recorded) + ", but peers in the configuration lists it as " + addresses(configured) + ": the two must match");
         }
     }
 

@@ -2,15 +2,15 @@ package io.quorate.agent.bootstrap;
 
 import io.quorate.proto.v1.Participation;
 
-/** What another node knows of whether this one has ever taken part in the log. */
+/** What another node knows about whether this node has ever taken part in the Raft group. */
 enum Past {
-    /** Its agent is an older one. */
+    /** The other node did not report this, because its agent is an older version. */
     NOT_TOLD,
     NOT_KNOWN,
-    /** It knows of no leader, and has stored nothing of any. */
+    /** The other node knows of no Raft leader, and has stored no entries from one. */
     NOTHING_STORED,
     NEVER,
-    /** It was heard, or may have voted unheard. */
+    /** This node has been seen in the Raft group, or may have voted without being seen. */
     POSSIBLE;
 
     static Past of(Participation told) {

@@ -5,12 +5,12 @@ import io.quorate.proto.v1.ProbeReply;
 import java.util.List;
 import java.util.Set;
 
-/** What another configured voter said when it was asked whether it has ever been part of a Raft group. */
+/** The response of another configured voter to a probe that asks whether it has ever been part of a Raft group. */
 sealed interface ProbeAnswer {
 
     <R> R accept(Handler<R> handler);
 
-    /** One method for each kind of answer. */
+    /** A visitor with one method for each kind of response. */
     interface Handler<R> {
         R none(None answer);
 
@@ -21,7 +21,7 @@ sealed interface ProbeAnswer {
         R foreign(Foreign answer);
     }
 
-    /** Nothing came, or nothing that makes sense: nothing is known about the node. */
+    /** There was no response, or an invalid one, so nothing is known about the node. */
     record None(String reason) implements ProbeAnswer {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -30,9 +30,11 @@ sealed interface ProbeAnswer {
     }
 
     /**
-     * @param word empty when the node does not take part in a founding (yet)
-     * @param claimant the random word of the process that has answered; empty from older agents, which know no claims
-     * @param claims whom it has met
+     * The node has never been initialised.
+     *
+     * @param word its bootstrap token; empty if the node is not taking part in a bootstrap (yet)
+     * @param claimant the random ID of the responding process; empty for older agents, which do not support claims
+     * @param claims the waiting processes that it has seen
      */
     record NeverInitialised(String word, String claimant, List<Claim> claims) implements ProbeAnswer {
         public NeverInitialised {
@@ -46,11 +48,14 @@ sealed interface ProbeAnswer {
     }
 
     /**
-     * @param foundedWith the words of its founding
-     * @param claims whom it had met when it founded; empty from older agents, and once its agent was started again
-     * @param past of the node that has asked
-     * @param waits its Raft server has never run
-     * @param late whom it has met since at the addresses of nodes that it waits for
+     * The node is initialised.
+     *
+     * @param foundedWith the tokens of the bootstrap that initialised it
+     * @param claims the processes that it had seen when it bootstrapped; empty for older agents, and after its agent
+     *     has restarted
+     * @param past what it knows about the participation of the probing node
+     * @param waits whether its Raft server has never run
+     * @param late the processes that it has since reached at the addresses of the nodes that it is waiting for
      */
     record Initialised(Set<String> foundedWith, List<Claim> claims, Past past, boolean waits, List<Claim> late)
             implements ProbeAnswer {
@@ -66,7 +71,7 @@ sealed interface ProbeAnswer {
         }
     }
 
-    /** Somebody else answers at the address of the voter. */
+    /** A different node or cluster responds at the address of the voter. */
     record Foreign(String cluster, String node) implements ProbeAnswer {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -74,7 +79,7 @@ sealed interface ProbeAnswer {
         }
     }
 
-    /** Reads a reply to a question that was meant for this node of this cluster. */
+    /** Parses the reply to a probe that was addressed to the given node of the given cluster. */
     static ProbeAnswer of(String cluster, NodeId node, ProbeReply reply) {
         if (!reply.getCluster().equals(cluster) || !reply.getNode().equals(node.name())) {
             return new Foreign(reply.getCluster(), reply.getNode());
@@ -89,7 +94,7 @@ sealed interface ProbeAnswer {
         }
         return reply.getFoundedWithCount() == 0
                 ? new NeverInitialised(reply.getFoundingWord(), reply.getClaimant(), claims(reply.getClaimsList()))
-                : new None("it contradicts itself: founded, but not initialised");
+                : new None("sent an inconsistent response: it has bootstrapped but is not initialised");
     }
 
     private static List<Claim> claims(List<io.quorate.proto.v1.Claim> told) {

@@ -9,10 +9,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * This node's answer to the question whether it has ever been part of a Raft group. Answers from memory, never blocks. Thread-safe.
+ * Responds to probes that ask whether this node has ever been part of a Raft group. Responses come from memory and
+ * never block. This class is thread-safe.
  *
- * <p>It speaks while the founding waits, and must go on in the agent's full service: a node that is slower in the same founding
- * finishes by what it hears here.
+ * <p>It responds during the bootstrap and must continue to do so in the agent's regular API server, because a slower
+ * node of the same bootstrap needs these responses to finish.
  */
 public final class ProbeResponder {
     private final Optional<Claims> claims;
@@ -23,12 +24,16 @@ public final class ProbeResponder {
         this.claims = claims;
     }
 
-    /** Of a node that waits for no founding. */
+    /** Creates the responder of a node that is not waiting for a bootstrap. */
     static ProbeResponder of(FoundingFacts facts) {
         return of(facts, Optional.empty());
     }
 
-    /** @param claims of this process while it waits for the founding */
+    /**
+     * Creates a responder from the local state.
+     *
+     * @param claims the claims that this process tracks while it waits for the bootstrap
+     */
     static ProbeResponder of(FoundingFacts facts, Optional<Claims> claims) {
         ProbeReply nothing = ProbeReply.newBuilder()
                 .setCluster(facts.cluster())
@@ -40,7 +45,10 @@ public final class ProbeResponder {
         return responder;
     }
 
-    /** From now on this is the answer; initialised when the record has the words of a founding. */
+    /**
+     * Responds with the given record from now on. The node is reported as initialised if the record contains the tokens
+     * of a bootstrap.
+     */
     void tell(FoundingRecord founding) {
         boolean isInitialised = !founding.foundedWith().isEmpty();
         ProbeReply next = ProbeReply.newBuilder()
@@ -52,16 +60,17 @@ public final class ProbeResponder {
                 .setParticipation(
                         isInitialised ? Participation.PARTICIPATION_NOT_KNOWN : Participation.PARTICIPATION_UNSPECIFIED)
                 .build();
-        // Who was there when the cluster was founded stays told: he may be slower in the same founding.
+        // Keep reporting the processes that were present at the bootstrap, because they may still be completing it.
         reply = isInitialised && claims.isPresent()
                 ? withClaims(next, claims.get()).toBuilder().setWaits(true).build()
                 : next;
     }
 
     /**
-     * After the founding, while this node waits for others and its Raft server has never run.
+     * Updates the late nodes in the response. This is called after the bootstrap, while this node waits for the others
+     * and its Raft server has never run.
      *
-     * @param missing those that have not founded, as far as it has ever heard
+     * @param missing the nodes that have never been seen to complete the bootstrap
      */
     void tellWhoIsLate(Set<NodeId> missing) {
         ProbeReply.Builder next = reply.toBuilder().clearLate();
@@ -72,12 +81,15 @@ public final class ProbeResponder {
         reply = next.build();
     }
 
-    /** Its Raft server is about to run: from now on this node cannot say any more that nobody has voted. */
+    /** Records that the Raft server is about to run. From now on this node cannot assert that no vote has been cast. */
     void tellItRuns() {
         reply = reply.toBuilder().clearWaits().clearLate().build();
     }
 
-    /** The same answer to everybody: whoever asks for another cluster sees the name of this one. */
+    /**
+     * Returns the response, which is the same for every caller. A caller from another cluster sees the name of this
+     * cluster.
+     */
     public ProbeReply answer(ProbeRequest request) {
         ProbeReply known = reply;
         return claims.isEmpty() || known.getInitialised() ? known : withClaims(known, claims.get());
@@ -101,12 +113,12 @@ public final class ProbeResponder {
     }
 
     /**
-     * Takes note of who asks, before it is answered.
+     * Records the sender of a probe, before the probe is answered.
      *
-     * @param address where it asks from
+     * @param address the source address of the probe
      */
     void asked(ProbeRequest request, String address) {
-        // Each for itself: nobody holds the founding up in another node's name.
+        // A caller may claim only its own name, so that it cannot block the bootstrap in the name of another node.
         boolean isItself = CallerGate.caller()
                 .map(caller -> caller.name().equals(request.getFrom()))
                 .orElse(true);

@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A start in the Raft group of a recovery. The first one puts the log of the group before aside; the marker names the new group once
- * its log has been opened, so a start that is broken off in between is simply made again.
+ * Starts a node in the Raft group that a quorum recovery created. The first such start retires the Raft log of the
+ * previous group. The marker names the new group only after its log has been opened, so a start that is aborted in
+ * between is simply repeated.
  */
 final class RecoveryStart {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryStart.class);
@@ -28,9 +29,10 @@ final class RecoveryStart {
     }
 
     /**
-     * Why this node must not start, or in which recovered group; neither for the group of the founding.
+     * The reason why this node must not start, or the recovered group in which it starts. Both are empty for the
+     * original Raft group.
      *
-     * @param isLeftBehind the reason is that the cluster goes on without it
+     * @param isLeftBehind whether the start is refused because the cluster continues without this node
      */
     record Found(Optional<String> refusal, Optional<RecoveryStart> start, boolean isLeftBehind) {
         private static Found refused(String message) {
@@ -44,20 +46,17 @@ final class RecoveryStart {
         private static Found leftBehind(int by) {
             return new Found(
                     Optional.of(
-                            "the quorum was recovered without this node (recovery " + by
-                                    + "): it stays fenced. If it is one of the survivors, give it their order with"
-                                    + " 'quorate-agent recover-quorum --order'; if it was lost, its data is kept, and it takes"
-                                    + " part again once it is taken in anew: 'clusterctl member add', then 'quorate-agent join' here"),
+                            "the quorum was recovered without this node (recovery " + by + "), so the node stays fenced. If it is one of the surviving nodes, apply their recovery order with 'quorate-agent recover-quorum --order'. If it was declared lost, its data is retained, and it can be added again: run 'clusterctl member add', then 'quorate-agent join' on this machine"),
                     Optional.empty(),
                     true);
         }
     }
 
     /**
-     * Looks for an order, and puts the log that it ends aside.
+     * Searches for a recovery order, and retires the Raft log that the order supersedes.
      *
-     * @throws IOException when what lies in the state directory cannot be read
-     * @throws LogStartException when the log cannot be put aside
+     * @throws IOException if the files in the state directory cannot be read
+     * @throws LogStartException if the Raft log cannot be retired
      */
     static Found find(AgentConfig config, FoundingFiles files) throws IOException, LogStartException {
         RecoveryFiles recovery = new RecoveryFiles(config.directories().state());
@@ -73,13 +72,10 @@ final class RecoveryStart {
             return Found.leftBehind(met);
         }
         if (order.isPresent() && marker.isEmpty()) {
-            return Found.refused("an order of recovery lies in the state directory, but this node has never been"
-                    + " initialised: a survivor comes with its own state directory");
+            return Found.refused("the state directory contains a recovery order, but this node has never been initialised: a surviving node must use its original state directory");
         }
         if (ordered < present) {
-            return Found.refused("this node takes part in the group of recovery " + present
-                    + ", but the file recovery-order in the state directory "
-                    + (ordered == 0 ? "is missing" : "is that of recovery " + ordered) + ": put it back");
+            return Found.refused("this node belongs to the Raft group of recovery " + present + ", but the file recovery-order in the state directory " + (ordered == 0 ? "is missing" : "belongs to recovery " + ordered) + ": restore the correct file");
         }
         Optional<FoundingRecord> known = marker;
         boolean isThisNodes = known.filter(record ->
@@ -99,7 +95,7 @@ final class RecoveryStart {
         return order;
     }
 
-    /** The marker still names the group before. */
+    /** Returns true if the marker still names the previous Raft group. */
     boolean isDue() {
         return order.number() > marker.recovery();
     }
@@ -111,12 +107,12 @@ final class RecoveryStart {
         try {
             files.writeMarker(marker.withRecovery(order.number()));
         } catch (IOException e) {
-            throw new LogStartException("the move to recovery " + order.number() + " could not be written down", e);
+            throw new LogStartException("could not record the move to the Raft group of recovery " + order.number(), e);
         }
         LOG.atWarn()
                 .addKeyValue("node", marker.node())
                 .addKeyValue("recovery", order.number())
                 .addKeyValue("survivors", order.survivors())
-                .log("this node has left its Raft group for the one of the recovery");
+                .log("this node has moved to the Raft group created by the quorum recovery");
     }
 }

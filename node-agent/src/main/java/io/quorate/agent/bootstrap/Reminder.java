@@ -6,7 +6,10 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/** Whether what somebody waits for has to be told: when there is something new in it, and once a minute. For one thread. */
+/**
+ * Throttles the log messages of a wait: a message is due when there is a new reason, and otherwise once a minute. Not
+ * thread-safe.
+ */
 final class Reminder {
     private static final Duration INTERVAL = Duration.ofMinutes(1);
 
@@ -19,13 +22,17 @@ final class Reminder {
         this.last = nanoTime.getAsLong();
     }
 
-    /** @param reasons everything that is waited for now, and why */
+    /**
+     * Returns true if the reasons should be logged now.
+     *
+     * @param reasons all current reasons for waiting
+     */
     boolean isDue(Collection<String> reasons) {
         long now = nanoTime.getAsLong();
         if (now - last >= INTERVAL.toNanos()) {
             told.clear();
         }
-        // One that comes and goes is told once a minute.
+        // A reason that comes and goes is logged only once a minute.
         boolean isNew = told.addAll(reasons);
         last = isNew ? now : last;
         return isNew;

@@ -3,11 +3,16 @@ package io.quorate.agent.bootstrap;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** How a founding waits between two questions. */
+/** Pauses the bootstrap between two rounds of probes. */
 @FunctionalInterface
 public interface Rest {
     Rest SLEEP = pause -> TimeUnit.NANOSECONDS.sleep(pause.toNanos());
 
-    /** @throws InterruptedException when the agent is to end: nothing has been founded or joined then */
+    /**
+     * Waits for the given time.
+     *
+     * @throws InterruptedException if the agent is shutting down, in which case it has not bootstrapped or joined a
+     *     cluster
+     */
     void pause(Duration pause) throws InterruptedException;
 }

@@ -7,7 +7,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Finds nodes that more than one agent waits to become: an invitation that was used on two machines, or a copied disk. */
+/**
+ * Detects node names that more than one waiting agent claims. This happens if a join token was used on two machines, or
+ * a disk was copied.
+ */
 final class Rivals {
     private final SortedMap<NodeId, SortedMap<String, String>> claimants = new TreeMap<>();
 
@@ -16,8 +19,10 @@ final class Rivals {
     }
 
     /**
-     * @param claimant empty for an older agent, which does not tell
-     * @param address empty where it is not known
+     * Records that a process claims the given node name.
+     *
+     * @param claimant the ID of the process; empty for an older agent, which does not report one
+     * @param address the address of the process; empty if it is unknown
      */
     void add(NodeId node, String claimant, String address) {
         if (!claimant.isEmpty()) {
@@ -27,7 +32,7 @@ final class Rivals {
         }
     }
 
-    /** One for each such node, for people. */
+    /** Returns one message for the operator for each node name with several claimants. */
     SortedSet<String> sentences() {
         SortedSet<String> sentences = new TreeSet<>();
         for (Map.Entry<NodeId, SortedMap<String, String>> each : claimants.entrySet()) {
@@ -42,10 +47,9 @@ final class Rivals {
         String places = String.join(
                 " and ",
                 addresses.values().stream()
-                        .map(address -> address.isEmpty() ? "an address not known yet" : address)
+                        .map(address -> address.isEmpty() ? "an unknown address" : address)
                         .sorted()
                         .toList());
-        return addresses.size() + " agents wait to become " + node + ", at " + places + ": end all but one. "
-                + "Nothing is founded before";
+        return addresses.size() + " agents are waiting to become node " + node + ", at " + places + ": stop all but one. The cluster is not created until then";
     }
 }

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** Asks the other voters, all at the same time. For one thread. */
+/** Probes the other voters in parallel. Not thread-safe. */
 final class VoterProbes implements AutoCloseable {
     private final String cluster;
     private final ProbeRequest request;
@@ -24,8 +24,10 @@ final class VoterProbes implements AutoCloseable {
     private final Map<NodeId, ManagedChannel> channels = new TreeMap<>();
 
     /**
-     * @param claimant the random word of this process
-     * @param timeout how long one voter has for its answer
+     * Opens a channel to each of the other voters.
+     *
+     * @param claimant the random ID of this process
+     * @param timeout how long a voter may take to respond
      */
     VoterProbes(
             String cluster,
@@ -47,16 +49,20 @@ final class VoterProbes implements AutoCloseable {
     private static ManagedChannel open(Address address, AgentTransport transport) {
         return transport
                 .dial(NettyChannelBuilder.forAddress(address.host(), address.port()))
-                // Agents talk to each other directly, whatever proxy the environment of the process names.
+                // Agents connect to each other directly, ignoring any proxy in the process environment.
                 .proxyDetector(target -> null)
                 .build();
     }
 
-    /** An answer for every other voter; whoever says nothing in time is {@link ProbeAnswer.None}. */
+    /**
+     * Probes all other voters and returns their responses. A voter that does not respond in time gets
+     * {@link ProbeAnswer.None}.
+     */
     Map<NodeId, ProbeAnswer> askAll() throws InterruptedException {
         Map<NodeId, ListenableFuture<ProbeReply>> replies = new TreeMap<>();
         channels.forEach((node, channel) -> {
-            // gRPC would wait longer after every failure, up to minutes, and miss a node that has just come up.
+            // Otherwise gRPC would back off for up to minutes after repeated failures, and miss a node that has just
+            // started.
             channel.resetConnectBackoff();
             replies.put(
                     node,
@@ -73,7 +79,7 @@ final class VoterProbes implements AutoCloseable {
 
     private ProbeAnswer answer(NodeId node, ListenableFuture<ProbeReply> reply) throws InterruptedException {
         try {
-            // The call has a deadline of its own: this ends.
+            // This cannot block forever, because the call has its own deadline.
             return ProbeAnswer.of(cluster, node, reply.get());
         } catch (ExecutionException e) {
             return new ProbeAnswer.None(reason(Status.fromThrowable(e)));
@@ -85,9 +91,9 @@ final class VoterProbes implements AutoCloseable {
             case UNAVAILABLE ->
                 AgentTransport.refusalIn(status.getCause())
                         .map(refusal -> "is not trusted: " + refusal)
-                        .orElse("does not listen");
-            case DEADLINE_EXCEEDED -> "did not answer within " + timeout.toMillis() + " ms";
-            default -> "answered " + status.getCode() + ": " + status.getDescription();
+                        .orElse("is not listening");
+            case DEADLINE_EXCEEDED -> "did not respond within " + timeout.toMillis() + " ms";
+            default -> "responded with " + status.getCode() + ": " + status.getDescription();
         };
     }
 

@@ -26,12 +26,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent access}: a file with which a person, or a program, may ask a cluster by clusterctl from anywhere. */
+/**
+ * Implements {@code quorate-agent access}, which creates a client certificate file with which a user or program can run
+ * clusterctl from any machine.
+ */
 @Command(
         name = "access",
         description =
-                "Makes a file for clusterctl --access. Whoever has it may do what its role allows, from any machine that reaches"
-                        + " the agents, until it ends. To be run on a node, as the agent's user.",
+                "Create a client certificate file for clusterctl --access. Until it expires, anyone who has the file can use its role from any machine that can reach the agents. Run this command on a node, as the agent's user.",
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent access alice", "  quorate-agent access monitoring --viewer --days 90"})
 final class AccessCommand implements Callable<Integer> {
@@ -42,20 +44,20 @@ final class AccessCommand implements Callable<Integer> {
     @Mixin
     private ConfigOption config = new ConfigOption();
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "Who gets it; stands in the cluster's history.")
+    @Parameters(index = "0", paramLabel = "NAME", description = "Name of the user or program. It is recorded in the cluster's event log.")
     private String name = "";
 
-    @Option(names = "--viewer", description = "May look at everything, and change nothing.")
+    @Option(names = "--viewer", description = "Grant read-only access.")
     private boolean isViewer;
 
     @Option(
             names = "--days",
             paramLabel = "DAYS",
             defaultValue = "365",
-            description = "How long it is good for. Default: ${DEFAULT-VALUE}.")
+            description = "Number of days for which the certificate is valid. Default: ${DEFAULT-VALUE}.")
     private int days;
 
-    @Option(names = "--file", paramLabel = "FILE", description = "Where it is written. Default: NAME.pem here.")
+    @Option(names = "--file", paramLabel = "FILE", description = "Write the certificate to this file. Default: NAME.pem in the current directory.")
     private @Nullable Path file;
 
     @Spec
@@ -68,10 +70,10 @@ final class AccessCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (!Caller.isName(name)) {
-            throw new ParameterException(spec.commandLine(), "NAME is '" + name + "': allowed are " + Caller.RULE);
+            throw new ParameterException(spec.commandLine(), "invalid value \"" + name + "\" for NAME: expected " + Caller.RULE);
         }
         if (days < 1 || days > LONGEST_DAYS) {
-            throw new ParameterException(spec.commandLine(), "--days is " + days + ": allowed is 1 to " + LONGEST_DAYS);
+            throw new ParameterException(spec.commandLine(), "invalid value \"" + days + "\" for --days: expected an integer from 1 to " + LONGEST_DAYS);
         }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded =
@@ -85,14 +87,14 @@ final class AccessCommand implements Callable<Integer> {
         } catch (IdentityException e) {
             err.println(e.getMessage());
         } catch (IOException e) {
-            err.println(to + " cannot be written: " + e);
+            err.println("could not write file \"" + to + "\": " + e);
         }
         return AgentExit.PRECONDITION.code();
     }
 
     private int write(AgentConfig agent, Path to) throws IdentityException, IOException {
         if (Files.exists(to)) {
-            spec.commandLine().getErr().println(to + " is there already: remove it, or name another one with --file");
+            spec.commandLine().getErr().println("file \"" + to + "\" already exists: remove it, or specify another file with --file");
             return AgentExit.PRECONDITION.code();
         }
         Caller caller = new Caller(agent.cluster(), isViewer ? Caller.Role.VIEWER : Caller.Role.OPERATOR, name);
@@ -102,7 +104,7 @@ final class AccessCommand implements Callable<Integer> {
                 Instant.now().plus(Duration.ofDays(days)),
                 agent.members().stream().map(Member::apiAddress).toList());
         DurableFiles.secretsOfAgent().write(to, text);
-        spec.commandLine().getOut().println("made " + to + ": " + caller.sentence() + " for " + days + " days");
+        spec.commandLine().getOut().println("created " + to + ": " + caller.sentence() + " for " + days + " days");
         return AgentExit.OK.code();
     }
 }

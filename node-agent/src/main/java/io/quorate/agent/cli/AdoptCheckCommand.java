@@ -14,11 +14,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent adopt-check}: what would happen to an existing data directory? */
+/**
+ * Implements {@code quorate-agent adopt-check}, which reports what adopting an existing data directory would change.
+ */
 @Command(
         name = AdoptCheckCommand.NAME,
-        description = "Tells what an adoption of postgres.data would change, or why it is impossible. Changes nothing."
-                + " The server there may run meanwhile. To be run as its user, or root.",
+        description = "Show what adopting the data directory postgres.data would change, or why it cannot be adopted. This command changes nothing, and the server may keep running. Run it as the server's user or as root.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent adopt-check")
 final class AdoptCheckCommand implements Callable<Integer> {
@@ -45,12 +46,12 @@ final class AdoptCheckCommand implements Callable<Integer> {
             return AgentExit.CONFIGURATION.code();
         }
         if (loaded.get().postgres().isEmpty()) {
-            err.println("kind: " + loaded.get().node() + " is a witness: it has no data directory to adopt");
+            err.println("kind: " + loaded.get().node() + " is a witness and has no data directory to adopt");
             return AgentExit.CONFIGURATION.code();
         }
         if (loaded.get().postgres().flatMap(PostgresConfig::binaries).isEmpty()) {
             err.println(
-                    "postgres.binaries: PostgreSQL's programs were not found; 'quorate-agent check --machine' tells more");
+                    "postgres.binaries: could not find the PostgreSQL programs; run 'quorate-agent check --machine' for details");
             return AgentExit.PRECONDITION.code();
         }
         List<String> same = List.of(
@@ -64,7 +65,7 @@ final class AdoptCheckCommand implements Callable<Integer> {
                     ? ofOwner.get()
                     : surroundings.dataDirectories().checkAdoption(loaded.get()).print(spec);
         } catch (IOException e) {
-            err.println("run this as the user of the data directory, or as root (" + e + ")");
+            err.println("run this command as the owner of the data directory or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();
         }
     }

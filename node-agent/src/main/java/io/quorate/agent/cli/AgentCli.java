@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/** The command line of {@code quorate-agent}. Without a command it means {@code run}. */
+/** The command line of {@code quorate-agent}. If no command is given, {@code run} is assumed. */
 public final class AgentCli {
     private static final Logger LOG = LoggerFactory.getLogger(AgentCli.class);
     private static final Set<String> OWN_OPTIONS = Set.of("-h", "--help", "-V", "--version");
@@ -106,7 +106,10 @@ public final class AgentCli {
         });
     }
 
-    /** An invitation is much shorter; whoever gives more has given something else. */
+    /**
+     * Reads a limited amount of text from standard input. A join token is much shorter than the limit, so longer input
+     * cannot be a token.
+     */
     private static String standardInput() throws IOException {
         return new String(System.in.readNBytes(LONGEST_INPUT), StandardCharsets.UTF_8);
     }
@@ -116,7 +119,9 @@ public final class AgentCli {
         return commands.getCommandSpec();
     }
 
-    /** Does what the arguments say. Blocks while an agent runs. Returns the exit code of the process. */
+    /**
+     * Executes the command line and returns the exit code of the process. This method blocks while an agent is running.
+     */
     public int run(String... arguments) {
         List<String> whole = new ArrayList<>(Arrays.asList(arguments));
         if (whole.isEmpty() || (whole.get(0).startsWith("-") && !OWN_OPTIONS.contains(whole.get(0)))) {
@@ -146,18 +151,17 @@ public final class AgentCli {
     }
 
     private static int defect(Exception failure, CommandLine command) {
-        LOG.atError().setCause(failure).log("a command ended in a defect");
+        LOG.atError().setCause(failure).log("the command failed with an internal error");
         command.getErr()
-                .println(command.getCommandSpec().qualifiedName() + ": a defect of Quorate, not of your input: "
-                        + failure);
+                .println(command.getCommandSpec().qualifiedName() + ": internal error (this is a bug in Quorate, not a problem with your input): " + failure);
         return AgentExit.DEFECT.code();
     }
 
-    /** Only help and version: the work is in the commands. */
+    /** The top-level command. It provides only help and version; the subcommands do the work. */
     @Command(
             name = "quorate-agent",
             description =
-                    "The process beside each PostgreSQL that keeps exactly one node writable. Without a command: run.",
+                    "The Quorate agent runs next to each PostgreSQL server and keeps exactly one node writable. Default command: run.",
             versionProvider = Version.class,
             mixinStandardHelpOptions = true,
             synopsisSubcommandLabel = "[COMMAND]",

@@ -4,16 +4,16 @@ import io.quorate.agent.config.AgentConfig;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Runs an agent until it ends. */
+/** Runs an agent until it stops. */
 @FunctionalInterface
 public interface AgentLauncher {
 
     /**
-     * Blocks as long as the agent runs.
+     * Runs the agent and blocks until it stops.
      *
-     * @param config checked, and the start checks have passed
-     * @param isBootstrap this is the very first start of the cluster
-     * @param patience for how long a first start waits for the other nodes; empty: for as long as it takes
+     * @param config a validated configuration for which the start checks have passed
+     * @param isBootstrap true for the very first start of the cluster
+     * @param patience how long the first start waits for the other nodes; empty to wait indefinitely
      * @return the exit code of the process, see {@link io.quorate.agent.config.AgentExit}
      */
     int run(AgentConfig config, boolean isBootstrap, Optional<Duration> patience);

@@ -13,11 +13,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent check}: is the configuration right, and what is in force? */
+/**
+ * Implements {@code quorate-agent check}, which validates the configuration and prints the settings that are in effect.
+ */
 @Command(
         name = "check",
         description =
-                "Checks the configuration and prints every setting in force with its origin. Passwords are no settings.",
+                "Validate the configuration, and print every setting in effect with its source. Passwords are not settings and are not printed.",
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent check", "  quorate-agent check --machine"})
 final class CheckCommand implements Callable<Integer> {
@@ -29,7 +31,7 @@ final class CheckCommand implements Callable<Integer> {
     @Option(
             names = "--machine",
             description =
-                    "Also check this machine as 'run' would: programs, directories and their owners, ports, passwords.")
+                    "Also run the start checks of 'run' on this machine: programs, directories and their owners, ports and password files.")
     private boolean machine;
 
     @Spec

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option {@code --config}, and reading what it names. */
+/** Defines the {@code --config} option and reads the agent configuration file that it names. */
 final class ConfigOption {
     private static final String VARIABLE = "QUORATE_CONFIG";
     private static final String DEFAULT = "/etc/quorate/quorate-agent.yaml";
@@ -21,10 +21,13 @@ final class ConfigOption {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "The agent's YAML file. Default: $" + VARIABLE + ", else " + DEFAULT + ".")
+            description = "Path of the agent configuration file (YAML). Default: $" + VARIABLE + " if set, otherwise " + DEFAULT + ".")
     private @Nullable Path file;
 
-    /** The configuration; empty when it is wrong and that has been told. Warnings are told as well. */
+    /**
+     * Reads the configuration and prints its warnings. If the configuration is invalid, prints the errors and returns
+     * empty.
+     */
     Optional<LoadedConfig> read(Map<String, String> environment, PrintWriter err) {
         try {
             LoadedConfig loaded = withGuards(ConfigFile.read(path(environment), environment));
@@ -36,7 +39,10 @@ final class ConfigOption {
         }
     }
 
-    /** Guards that run decide where the lease's deadline is, until they leave. */
+    /**
+     * Replaces the configured lease directory with the one that the running guards use. That directory stays in effect
+     * until the guards exit.
+     */
     private static LoadedConfig withGuards(LoadedConfig loaded) {
         AgentConfig config = loaded.config();
         Path named = config.directories().lease();
@@ -46,15 +52,14 @@ final class ConfigOption {
         if (used.equals(named)) {
             return loaded;
         }
-        String warning = "lease_directory: " + named + " is not in use yet: PostgreSQL's guards were started with "
-                + used + ", which holds until this node is stopped ('quorate-agent stop')";
+        String warning = "lease_directory: " + named + " is not in effect yet: the running guards were started with " + used + ", which stays in use until this node is stopped with 'quorate-agent stop'";
         return new LoadedConfig(
                 config.withLease(used),
                 loaded.values(),
                 Stream.concat(loaded.warnings().stream(), Stream.of(warning)).toList());
     }
 
-    /** The file, which may not be there. */
+    /** Returns the path of the agent configuration file, which may not exist. */
     Path path(Map<String, String> environment) {
         Path named = file;
         return named == null ? Path.of(environment.getOrDefault(VARIABLE, DEFAULT)) : named;

@@ -13,60 +13,68 @@ import java.util.function.Consumer;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** What the commands about an existing data directory, and the server in it, hand over to. */
+/** The operations on a data directory and its server that the agent's commands delegate to. */
 public interface DataDirectoryWork {
 
-    /** What an adoption of {@code postgres.data} would change, or why it is impossible. Changes nothing; for a node with data only. */
+    /**
+     * Reports what adopting {@code postgres.data} would change, or why it cannot be adopted. This method changes
+     * nothing and applies only to a data node.
+     */
     Report checkAdoption(AgentConfig config);
 
-    /** Ends PostgreSQL at once and puts the fence back, also when it may write. False when a process is left; a witness has none. */
+    /**
+     * Kills PostgreSQL and restores the fence, even if the server is allowed to write. Returns false if a process
+     * remains; on a witness it returns true.
+     */
     boolean endServer(AgentConfig config);
 
     /**
-     * Takes the fence off, so that PostgreSQL starts as it would without Quorate, and agents leave it alone.
+     * Detaches the data directory by removing the fence, so that PostgreSQL starts as it would without Quorate. Agents
+     * no longer manage the directory afterwards.
      *
-     * @param config of a node with data
+     * @param config the configuration of a data node
      */
     Report release(AgentConfig config);
 
     /**
-     * Makes an ordinary data directory of a copy of the cluster's data.
+     * Turns a copy of the cluster's data into an ordinary PostgreSQL data directory.
      *
-     * @param own data directory of the agent on this host, if there is one
+     * @param own the data directory of the agent on this host, if there is one
      */
     Report releaseCopy(Optional<Path> own, Path copy);
 
     /**
      * Restores a backup into the data directory of a node that has never started.
      *
-     * @param news gets what happens, line by line, for a person
+     * @param news receives progress messages for the operator, one line at a time
      */
     Report restore(AgentConfig config, RestorePoint point, Consumer<String> news) throws InterruptedException;
 
-    /** Has the cluster use the data of such a node again that were given back. */
+    /** Reverses {@link #release}, so that the cluster uses the detached data directory again. */
     Report takeBack(AgentConfig config);
 
     /**
-     * Stops the whole node, by its agent where one runs.
+     * Stops the whole node, through its agent if one is running.
      *
-     * @param limit for PostgreSQL to end in order
-     * @param news gets what happens, line by line, for a person
-     * @return whether nothing of it runs any more
+     * @param limit the time limit for a clean shutdown of PostgreSQL
+     * @param news receives progress messages for the operator, one line at a time
+     * @return true if no process of the node is running any more
      */
     boolean stop(AgentConfig config, StopLimit limit, Consumer<String> news) throws IOException, InterruptedException;
 
     /**
-     * The outcome of work on a data directory.
+     * The outcome of an operation on a data directory.
      *
-     * @param isDone done, or possible; else the lines say why not and what to do
-     * @param lines for a person
+     * @param isDone true if the operation succeeded or, for a check, is possible; otherwise the lines explain why not
+     *     and what to do
+     * @param lines the messages for the operator
      */
     record Report(boolean isDone, List<String> lines) {
         public Report {
             lines = List.copyOf(lines);
         }
 
-        /** A result on stdout, a refusal on stderr. Returns the exit code. */
+        /** Prints the lines to stdout after a success and to stderr after a failure, and returns the exit code. */
         int print(CommandSpec spec) {
             CommandLine command = spec.commandLine();
             PrintWriter out = isDone ? command.getOut() : command.getErr();

@@ -34,12 +34,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent init}: the first node of a new cluster, and a line for each of the others. */
+/**
+ * Implements {@code quorate-agent init}, which sets up the first node of a new cluster and prints a join command for
+ * each of the other nodes.
+ */
 @Command(
         name = "init",
         description =
-                "Makes this machine the first node of a new cluster, and prints a line to run on each of the others. The cluster"
-                        + " begins when the agents of all of them run. Files that are there are kept. Given once more, it prints new lines.",
+                "Set up this machine as the first node of a new cluster, and print a join command for each of the other nodes. The cluster is created once the agents on all nodes are running. Existing files are kept. Run this command again to print new join commands.",
         mixinStandardHelpOptions = true,
         footer = {
             "  quorate-agent init demo n1=db1 n2=db2 n3=db3",
@@ -54,43 +56,43 @@ final class FoundCommand implements Callable<Integer> {
     @Mixin
     private PlacesOptions places = new PlacesOptions();
 
-    @Parameters(index = "0", paramLabel = "CLUSTER", description = "Its name.")
+    @Parameters(index = "0", paramLabel = "CLUSTER", description = "Name of the cluster.")
     private String cluster = "";
 
     @Parameters(
             index = "1..*",
             arity = "1..*",
             paramLabel = "NODE=HOST",
-            description = "Each node, and where the others reach it; this machine first.")
+            description = "Name of each node and the host at which the other nodes reach it. List this machine first.")
     private List<String> nodes = new ArrayList<>();
 
     @Option(
             names = "--witness",
             split = ",",
             paramLabel = "NODE",
-            description = "Nodes that only vote, and have no PostgreSQL.")
+            description = "Make these nodes witnesses, which vote but do not run PostgreSQL.")
     private Set<String> witnesses = new HashSet<>();
 
     @Option(
             names = "--adopt",
-            description = "The cluster's data are those that lie in --data already; 'adopt-check' tells what changes.")
+            description = "Create the cluster from the existing data directory given by --data. Run 'adopt-check' to see what would change.")
     private boolean adopts;
 
     @Option(
             names = "--raft-port",
             paramLabel = "PORT",
             defaultValue = "7400",
-            description = "Of each node's log. Default: 7400.")
+            description = "Raft port of each node. Default: 7400.")
     private int raftPort;
 
     @Option(
             names = "--api-port",
             paramLabel = "PORT",
             defaultValue = "7401",
-            description = "Of each agent. Default: 7401.")
+            description = "API port of each agent. Default: 7401.")
     private int apiPort;
 
-    @Option(names = "--postgres-port", paramLabel = "PORT", defaultValue = "5432", description = "Default: 5432.")
+    @Option(names = "--postgres-port", paramLabel = "PORT", defaultValue = "5432", description = "PostgreSQL port of each node. Default: 5432.")
     private int postgresPort;
 
     @Spec
@@ -104,7 +106,7 @@ final class FoundCommand implements Callable<Integer> {
     public Integer call() {
         List<Member> members = nodes.stream().map(this::member).toList();
         if (!NodeId.isValid(cluster)) {
-            throw new ParameterException(spec.commandLine(), "CLUSTER is '" + cluster + "': allowed is " + NodeId.RULE);
+            throw new ParameterException(spec.commandLine(), "invalid value \"" + cluster + "\" for CLUSTER: expected " + NodeId.RULE);
         }
         PrintWriter err = spec.commandLine().getErr();
         Path file = config.path(surroundings.environment()).toAbsolutePath();
@@ -116,10 +118,10 @@ final class FoundCommand implements Callable<Integer> {
             e.problems().forEach(err::println);
             return AgentExit.CONFIGURATION.code();
         } catch (JoinRefusal refusal) {
-            err.println("not founded: " + refusal.getMessage());
+            err.println("could not initialize the cluster: " + refusal.getMessage());
             return AgentExit.NOT_FOUNDED.code();
         } catch (NewSecrets.RefusedException | IdentityException | IOException e) {
-            err.println("not founded: " + e.getMessage());
+            err.println("could not initialize the cluster: " + e.getMessage());
             return AgentExit.PRECONDITION.code();
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
@@ -137,7 +139,8 @@ final class FoundCommand implements Callable<Integer> {
         plan.requireMembers(members);
         plan.warnings().forEach(warning -> err.println("warning: " + warning));
         new FirstStart(plan.config()).check();
-        // Where the file is there the agent may run, and wait for the others: somebody wants new lines.
+        // Skip the checks if the configuration file exists. The agent may then be running and waiting for the other
+        // nodes, and the operator only wants new join commands.
         List<String> obstacles = plan.isNew() ? surroundings.newNodeChecks().apply(plan.config(), file) : List.of();
         if (!obstacles.isEmpty()) {
             obstacles.forEach(err::println);
@@ -173,11 +176,11 @@ final class FoundCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         Member self = members.get(0);
         if (members.size() == 1) {
-            out.println("Start the agent of " + self.id() + ".");
+            out.println("Start the agent on " + self.id() + ".");
             return;
         }
         out.println(
-                "Start the agent of " + self.id() + ". Then, on each of the others, run its line and start its agent:");
+                "Start the agent on " + self.id() + ". Then, on each of the other nodes, run its command below and start its agent:");
         for (int i = 1; i < members.size(); i++) {
             Address host = Address.parse(members.get(i).apiAddress());
             out.println();
@@ -187,8 +190,7 @@ final class FoundCommand implements Callable<Integer> {
         }
         out.println();
         out.println(
-                "Until the cluster has been founded, whoever has such a line gets the cluster's passwords and keys. It is good until "
-                        + LocalDate.ofEpochDay(invitations.get(0).lastDay()) + " has ended.");
+                "Keep these commands secret: until the cluster has been created, anyone who has one can obtain the cluster's passwords and keys. The join tokens expire at the end of " + LocalDate.ofEpochDay(invitations.get(0).lastDay()) + ".");
     }
 
     private Member member(String text) {

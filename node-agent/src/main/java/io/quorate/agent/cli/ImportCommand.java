@@ -33,12 +33,11 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent import}: what Patroni or repmgr was told, for Quorate. */
+/** Implements {@code quorate-agent import}, which translates a Patroni or repmgr configuration for Quorate. */
 @Command(
         name = "import",
         description =
-                "Reads the configuration of Patroni or repmgr, and prints what does the same here: this node's file, the commands"
-                        + " that give the cluster its settings, and what takes the place of the rest. Changes nothing.",
+                "Translate a Patroni or repmgr configuration for Quorate. Print this node's agent configuration file, the commands that apply the cluster-wide settings, and notes on settings that have no direct equivalent. The existing installation is not changed.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent import /etc/patroni/config.yml n1=db1 n2=db2 n3=db3")
 final class ImportCommand implements Callable<Integer> {
@@ -47,7 +46,7 @@ final class ImportCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "FILE",
-            description = "Patroni's YAML file, what 'patronictl show-config' prints, or repmgr.conf.")
+            description = "Patroni's YAML file, the output of 'patronictl show-config', or repmgr.conf.")
     private Path file = Path.of("");
 
     @Parameters(
@@ -61,26 +60,26 @@ final class ImportCommand implements Callable<Integer> {
             names = "--witness",
             split = ",",
             paramLabel = "NODE",
-            description = "Nodes that only vote, and have no PostgreSQL.")
+            description = "Make these nodes witnesses, which vote but do not run PostgreSQL.")
     private Set<String> witnesses = new HashSet<>();
 
     @Option(
             names = "--show-config",
             paramLabel = "FILE",
             description =
-                    "What 'patronictl show-config' prints: it counts in the place of bootstrap.dcs, which may be outdated.")
+                    "Read the output of 'patronictl show-config' from this file, and use it instead of bootstrap.dcs, which may be outdated.")
     private @Nullable Path shown;
 
     @Option(
             names = "--cluster",
             paramLabel = "NAME",
-            description = "The cluster's name, for ever. Default: Patroni's scope; main for repmgr, which has none.")
+            description = "Name of the cluster. It cannot be changed later. Default: Patroni's scope, or main for repmgr.")
     private @Nullable String cluster;
 
     @Option(
             names = "--output",
             paramLabel = "FILE",
-            description = "Write this node's file there, where nothing is yet, in the place of printing it.")
+            description = "Write the agent configuration to this file instead of printing it. The file must not exist yet.")
     private @Nullable Path output;
 
     @Spec
@@ -95,7 +94,7 @@ final class ImportCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         if (cluster != null && !NodeId.isValid(cluster)) {
             throw new ParameterException(
-                    spec.commandLine(), "--cluster is '" + cluster + "': allowed is " + NodeId.RULE);
+                    spec.commandLine(), "invalid value \"" + cluster + "\" for --cluster: expected " + NodeId.RULE);
         }
         List<NamedHost> named = nodes.stream()
                 .map(text -> NamedHost.parse(spec.commandLine(), text))
@@ -107,7 +106,7 @@ final class ImportCommand implements Callable<Integer> {
             e.problems().forEach(err::println);
             return AgentExit.CONFIGURATION.code();
         } catch (IOException e) {
-            err.println(output + " cannot be written: " + e);
+            err.println("could not write file \"" + output + "\": " + e);
             return AgentExit.PRECONDITION.code();
         }
     }
@@ -132,14 +131,17 @@ final class ImportCommand implements Callable<Integer> {
             }
         } else if (output != null) {
             throw new ParameterException(
-                    spec.commandLine(), "--output: " + file + " is about no node: allowed is a node's own file");
+                    spec.commandLine(), "--output requires the configuration file of a node, but \"" + file + "\" does not describe a node");
         }
         text.settings();
         text.remarks();
         return AgentExit.OK;
     }
 
-    /** False when its file is there already. */
+    /**
+     * Prints or writes the agent configuration file, and prints the bootstrap command. Returns false if the output file
+     * already exists.
+     */
     private boolean printNode(Imported.Node node, List<NamedHost> named, ImportText text)
             throws ConfigException, IOException {
         List<Member> members = members(node, named);
@@ -149,7 +151,7 @@ final class ImportCommand implements Callable<Integer> {
         String content = new NodeFile(node.cluster(), node.id(), members, Map.of(), places, node.own()).text();
         check(target, content);
         if (members.size() == 1) {
-            warn(file + " does not name the other nodes: add them, such as n2=db2 n3=db3");
+            warn(file + " does not list the other nodes: add them as arguments, for example n2=db2 n3=db3");
         }
         if (output == null) {
             text.file(content);
@@ -167,7 +169,7 @@ final class ImportCommand implements Callable<Integer> {
                     .forEach(this::warn);
         } catch (ConfigException e) {
             List<String> problems = new ArrayList<>();
-            problems.add("this would be the agent's file, and an agent refuses it:");
+            problems.add("the generated agent configuration file is invalid:");
             content.lines().forEach(problems::add);
             problems.addAll(e.problems());
             throw new ConfigException(problems);
@@ -178,7 +180,10 @@ final class ImportCommand implements Callable<Integer> {
         spec.commandLine().getErr().println("warning: " + sentence);
     }
 
-    /** This node first. Whoever names it, too, knows better where it is. */
+    /**
+     * Returns the members, with this node first. If this node is also named on the command line, that host overrides
+     * the imported one.
+     */
     private List<Member> members(Imported.Node node, List<NamedHost> named) {
         int port = node.postgres().port();
         NamedHost self = named.stream()
@@ -206,15 +211,16 @@ final class ImportCommand implements Callable<Integer> {
         if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
             spec.commandLine()
                     .getErr()
-                    .println(target + " is there already: remove it, or name another one with --output");
+                    .println("file \"" + target + "\" already exists: remove it, or specify another file with --output");
             return false;
         }
-        Path directory = Objects.requireNonNull(target.getParent(), "a file lies in a directory");
-        // Root reads what others may not, and the agent has to read what root writes.
+        Path directory = Objects.requireNonNull(target.getParent(), "the file has no parent directory");
+        // The command may run as root to read protected files, but the agent must be able to read the file that root
+        // writes.
         DurableFiles files =
                 OwnersProgram.isRoot() ? DurableFiles.ownedBy(FileOwner.of(directory)) : DurableFiles.ofAgent();
         files.write(target, content);
-        spec.commandLine().getOut().println("made " + target);
+        spec.commandLine().getOut().println("created " + target);
         return true;
     }
 }

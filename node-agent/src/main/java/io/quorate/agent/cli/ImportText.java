@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What an import has found, as a person reads it and goes on with it. */
+/** Prints the result of an import, with the next steps for the operator. */
 final class ImportText {
     private static final int USUAL_PORT = 5432;
 
@@ -25,14 +25,16 @@ final class ImportText {
     }
 
     void file(String content) {
-        out.println("# This node's file. --output FILE writes it:");
+        out.println("# Agent configuration file for this node (use --output FILE to write it):");
         out.println();
         out.print(content);
     }
 
     /**
-     * @param members this node first
-     * @param file of the agent, unless it has its usual place
+     * Prints the command that creates the cluster.
+     *
+     * @param members the members, with this node first
+     * @param file the agent configuration file; empty if it is at the default path
      */
     void founding(Imported.Node node, List<Member> members, Optional<Path> file) {
         String named = members.stream()
@@ -45,12 +47,8 @@ final class ImportText {
                 .collect(Collectors.joining(","));
         int port = node.postgres().port();
         section(
-                "On the primary's host, when PostgreSQL and what has looked after it until now are stopped on all hosts:");
-        out.println("quorate-agent init " + node.cluster() + " " + named
-                + (witnesses.isEmpty() ? "" : " --witness " + witnesses)
-                + (port == USUAL_PORT ? "" : " --postgres-port " + port)
-                + file.map(path -> " --config " + SettingsCommands.word(path.toString()))
-                        .orElse(""));
+                "Stop PostgreSQL and its current cluster manager on all hosts, then run this on the primary's host:");
+        out.println("quorate-agent init " + node.cluster() + " " + named + (witnesses.isEmpty() ? "" : " --witness " + witnesses) + (port == USUAL_PORT ? "" : " --postgres-port " + port) + file.map(path -> " --config " + SettingsCommands.word(path.toString())).orElse(""));
         if (!node.mayAcknowledge()) {
             afterwards.add("clusterctl member set " + node.id() + " --no-sync");
         }
@@ -60,14 +58,14 @@ final class ImportText {
         List<String> lines = new ArrayList<>(SettingsCommands.of(imported.settings()));
         lines.addAll(afterwards);
         if (!lines.isEmpty()) {
-            section("When the cluster runs:");
+            section("When the cluster is running, run these commands:");
             lines.forEach(out::println);
         }
     }
 
     void remarks() {
         if (!imported.remarks().isEmpty()) {
-            section("What has no counterpart, and what takes its place:");
+            section("Settings without a direct equivalent, and what to use instead:");
             imported.remarks().forEach(out::println);
         }
     }

@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Makes a node of a machine that has nothing but an invitation. Nothing is written before all that can be known beforehand is right. */
+/**
+ * Sets up a machine as a cluster node using only a join token. Nothing is written until all checks that can be made in
+ * advance have passed.
+ */
 final class InvitedJoin {
     private final Surroundings surroundings;
     private final PlacesOptions places;
@@ -28,7 +31,11 @@ final class InvitedJoin {
     private final PrintWriter out;
     private final PrintWriter err;
 
-    /** @param file of the agent, which may be there */
+    /**
+     * Creates the join procedure.
+     *
+     * @param file the agent configuration file, which may already exist
+     */
     InvitedJoin(Surroundings surroundings, PlacesOptions places, Path file, PrintWriter out, PrintWriter err) {
         this.surroundings = surroundings;
         this.places = places;
@@ -57,8 +64,7 @@ final class InvitedJoin {
             List<String> obstacles = plan.isNew() ? surroundings.newNodeChecks().apply(node, file) : List.of();
             if (!obstacles.isEmpty()) {
                 obstacles.forEach(err::println);
-                err.println("cannot join: this machine cannot be " + node.node() + " (" + member(offer)
-                        + "), see above. Nothing was changed");
+                err.println("cannot join: this machine failed the checks above for node " + node.node() + " (" + member(offer) + "). Nothing was changed");
                 return AgentExit.PRECONDITION;
             }
             NewSecrets directory = NewSecrets.in(node.directories().secrets(), "--secrets");
@@ -67,7 +73,7 @@ final class InvitedJoin {
             }
             offer.take(node);
             out.println(plan.write());
-            out.println(node.node() + " may join cluster " + node.cluster() + ": start its agent");
+            out.println(node.node() + " is ready to join cluster " + node.cluster() + ": start its agent");
             return AgentExit.OK;
         } catch (ConfigException e) {
             e.problems().forEach(err::println);
@@ -79,10 +85,13 @@ final class InvitedJoin {
     }
 
     private static String member(JoinOffer offer) {
-        return "for the others at " + offer.self().apiAddress();
+        return "advertised to the other nodes as " + offer.self().apiAddress();
     }
 
-    /** In the order in which they are written: with the authority's certificates it is there. */
+    /**
+     * Returns the secrets in the order in which they must be written. The CA certificate comes last, because its
+     * presence marks the certificate authority as complete.
+     */
     private static Map<String, byte[]> secrets(JoinOffer offer, Path directory)
             throws JoinRefusal, IOException, NewSecrets.RefusedException {
         Map<String, byte[]> secrets = new LinkedHashMap<>();

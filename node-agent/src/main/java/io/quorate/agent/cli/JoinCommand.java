@@ -29,13 +29,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent join}: makes this node ready for its first start in a cluster that is there, or is being founded. */
+/**
+ * Implements {@code quorate-agent join}, which prepares this node for its first start in a cluster that exists or is
+ * being created.
+ */
 @Command(
         name = "join",
         description =
-                "Makes this machine a node of a cluster that has invited it, by the line that 'quorate-agent init', 'clusterctl member add'"
-                        + " or 'member invite' has printed. Start its agent afterwards: it clones the primary's data and becomes a voter by"
-                        + " itself. With --endpoints it needs no invitation: this node's file and secrets are there already.",
+                "Set up this machine as a node of a cluster, using the command that 'quorate-agent init', 'clusterctl member add' or 'clusterctl member invite' printed. Then start the agent, which clones the primary and becomes a voter automatically. With --endpoints no join token is needed, but the agent configuration file and the secrets must already be in place.",
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent join db1:7401 n2.20810...", "  quorate-agent join --endpoints db1:7401,db2:7401"})
 final class JoinCommand implements Callable<Integer> {
@@ -47,22 +48,22 @@ final class JoinCommand implements Callable<Integer> {
     @Mixin
     private PlacesOptions places = new PlacesOptions();
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "HOST:PORT", description = "The agent that has invited.")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "HOST:PORT", description = "Address of the agent that issued the join token.")
     private @Nullable String host;
 
     @Parameters(
             index = "1..*",
             arity = "0..*",
-            paramLabel = "INVITATION",
+            paramLabel = "TOKEN",
             description =
-                    "As secret as a password; - reads it from standard input, where other users of the machine do not see it.")
+                    "The join token. Keep it as secret as a password. Specify - to read it from standard input, where other users of the machine cannot see it.")
     private List<String> invitation = new ArrayList<>();
 
     @Option(
             names = "--endpoints",
             split = ",",
             paramLabel = "HOST:PORT",
-            description = "Where agents of the cluster answer, as for clusterctl; separated by commas.")
+            description = "Comma-separated API addresses of the cluster's agents, as for clusterctl.")
     private List<String> endpoints = new ArrayList<>();
 
     @Spec
@@ -72,7 +73,10 @@ final class JoinCommand implements Callable<Integer> {
         this.surroundings = surroundings;
     }
 
-    /** A part of an invitation may begin like an option, and must not stand in a message about unknown ones. */
+    /**
+     * Creates the command so that unknown options are treated as positional parameters. A part of a join token may look
+     * like an option, and must not appear in an error message.
+     */
     static CommandLine of(Surroundings surroundings) {
         return new CommandLine(new JoinCommand(surroundings))
                 .setUnmatchedOptionsArePositionalParams(true)
@@ -107,7 +111,7 @@ final class JoinCommand implements Callable<Integer> {
             throws JoinRefusal, IdentityException, IOException, InterruptedException {
         if (!endpoints.isEmpty()) {
             throw new ParameterException(
-                    spec.commandLine(), "--endpoints does without an invitation: allowed is one of both");
+                    spec.commandLine(), "--endpoints cannot be combined with a join token");
         }
         if (member.startsWith("-")) {
             throw new ParameterException(spec.commandLine(), "Unknown option: '" + member + "'");
@@ -134,7 +138,7 @@ final class JoinCommand implements Callable<Integer> {
         }
         if (invitation.size() > 1 && isInvitation(invitation.get(0))) {
             throw new ParameterException(
-                    spec.commandLine(), "Unknown option or argument after the invitation: '" + invitation.get(1) + "'");
+                    spec.commandLine(), "Unknown option or argument after the join token: '" + invitation.get(1) + "'");
         }
         return Invitation.parse(String.join(" ", invitation));
     }
@@ -151,11 +155,11 @@ final class JoinCommand implements Callable<Integer> {
         if (endpoints.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "Missing required option: '--endpoints=HOST:PORT', or HOST:PORT INVITATION in its place");
+                    "Missing required arguments: specify either HOST:PORT and a join token, or '--endpoints=HOST:PORT'");
         }
         if (!places.isEmpty()) {
             throw new ParameterException(
-                    spec.commandLine(), "with --endpoints this node's file says where things are: allowed is --config");
+                    spec.commandLine(), "--endpoints cannot be combined with path or listen options: these settings come from the agent configuration file (see --config)");
         }
         List<Address> members =
                 endpoints.stream().map(text -> address("--endpoints", text)).toList();
@@ -172,19 +176,20 @@ final class JoinCommand implements Callable<Integer> {
         Member member = joining.take(
                 new JoinQuestion(agent.cluster(), agent.node().name(), members, transport.connections()).ask(),
                 members);
-        spec.commandLine().getOut().println(member.id() + " may join cluster " + agent.cluster() + ": start its agent");
+        spec.commandLine().getOut().println(member.id() + " is ready to join cluster " + agent.cluster() + ": start its agent");
         return AgentExit.OK;
     }
 
-    /** What was typed is not repeated: it may be the invitation. */
+    /**
+     * Parses the agent's address. The error message does not repeat the input, because the input may be the join token.
+     */
     private Address host(String typed) {
         try {
             return Address.parse(typed.strip());
         } catch (IllegalArgumentException e) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "HOST:PORT: what stands first is no address: allowed is the line as it was printed, such as"
-                            + " 'quorate-agent join db1:7401 INVITATION'");
+                    "invalid value for HOST:PORT: expected an address as the first argument. Run the join command exactly as it was printed, for example 'quorate-agent join db1:7401 TOKEN'");
         }
     }
 

@@ -7,7 +7,7 @@ import io.quorate.consensus.model.NodeId;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** A node as people name it to a command: {@code n1=db1}. */
+/** A node and its host as given on the command line, such as {@code n1=db1}. */
 record NamedHost(NodeId node, String host) {
     static final int RAFT_PORT = 7400;
     static final int API_PORT = 7401;
@@ -18,7 +18,7 @@ record NamedHost(NodeId node, String host) {
         String host = equals < 0 ? "" : text.substring(equals + 1);
         if (!NodeId.isValid(name) || host.isEmpty()) {
             throw new ParameterException(
-                    command, "'" + text + "': allowed is NODE=HOST, such as n1=db1; a node's name is " + NodeId.RULE);
+                    command, "invalid value \"" + text + "\" for NODE=HOST: expected a node name and a host, such as n1=db1, where the name is " + NodeId.RULE);
         }
         try {
             String unused = address(host, API_PORT);
@@ -28,7 +28,11 @@ record NamedHost(NodeId node, String host) {
         }
     }
 
-    /** @throws IllegalArgumentException for a port that is none */
+    /**
+     * Returns the cluster member for this node, with the given ports.
+     *
+     * @throws IllegalArgumentException if a port is invalid
+     */
     Member member(boolean isWitness, int priority, int raftPort, int apiPort, int postgresPort) {
         return new Member(
                 node,

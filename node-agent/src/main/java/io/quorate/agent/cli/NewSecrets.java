@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Makes password files that only their owner can read. A file is there whole, or not at all; none is ever replaced. */
+/**
+ * Creates password files that only their owner can read. Each file is written atomically, and an existing file is never
+ * replaced.
+ */
 final class NewSecrets {
     private static final String ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
     private static final int LENGTH = 32;
@@ -33,7 +36,9 @@ final class NewSecrets {
         this.directory = directory;
     }
 
-    /** Something stands in the way that a person has to decide about. */
+    /**
+     * Thrown when an existing file or directory prevents the operation and the operator has to resolve the conflict.
+     */
     static final class RefusedException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -43,23 +48,21 @@ final class NewSecrets {
     }
 
     /**
-     * Makes the directory if it is missing.
+     * Opens the secrets directory, and creates it if it does not exist.
      *
-     * @param option that names it, for messages
+     * @param option the option that names the directory, for error messages
      */
     static NewSecrets in(Path directory, String option) throws IOException, RefusedException {
         if (!Files.exists(directory)) {
             Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(DIRECTORY_MODE));
         } else if (!Files.isDirectory(directory)) {
-            throw new RefusedException(option + ": " + directory + " is a file: allowed is a directory");
+            throw new RefusedException("invalid value \"" + directory + "\" for " + option + ": expected a directory, but this is a file");
         }
         Set<PosixFilePermission> mode = Files.getPosixFilePermissions(directory);
         if (!DIRECTORY_MODE.containsAll(mode)) {
             if (!isEmpty(directory)) {
-                // It may be somebody's home, or /etc: its mode is not ours to change.
-                throw new RefusedException(option + ": " + directory + " has mode "
-                        + PosixFilePermissions.toString(mode) + ": allowed is 0700 (chmod 700 " + directory
-                        + "), or a directory that is new or empty");
+                // Do not change the mode of a directory that is in use. It could be a home directory or /etc.
+                throw new RefusedException(option + ": directory \"" + directory + "\" has mode " + PosixFilePermissions.toString(mode) + ", expected 0700. Run 'chmod 700 " + directory + "', or specify a new or empty directory");
             }
             Files.setPosixFilePermissions(directory, DIRECTORY_MODE);
         }
@@ -72,14 +75,14 @@ final class NewSecrets {
         }
     }
 
-    /** Makes a password unless there is one; returns a sentence about it, without the password. */
+    /** Creates a password file unless it exists. Returns a status message that does not contain the password. */
     String make(String name) throws IOException, RefusedException {
         Path file = directory.resolve(name);
         if (Files.exists(file)) {
             if (RawText.read(file).isBlank()) {
-                throw new RefusedException(file + " is empty: remove it, and this command makes a new one");
+                throw new RefusedException("password file \"" + file + "\" is empty: remove it and run this command again to create a new one");
             }
-            return "kept " + file + ": it was there already";
+            return "kept existing file " + file;
         }
         Path unfinished = directory.resolve(name + ".unfinished");
         Files.deleteIfExists(unfinished);
@@ -91,42 +94,47 @@ final class NewSecrets {
             channel.force(true);
         }
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
-        return "made " + file;
+        return "created " + file;
     }
 
     /**
-     * Puts a secret of the cluster here, unless it is here; returns a sentence about it.
+     * Stores one of the cluster's secrets unless the file already exists, and returns a status message.
      *
-     * @throws RefusedException if another one is: nothing is replaced
+     * @throws RefusedException if the file exists with different content, which is never overwritten
      */
     String take(String name, byte[] content) throws IOException, RefusedException {
         Path file = directory.resolve(name);
         requireSame(file, content);
         if (Files.exists(file)) {
-            return "kept " + file + ": it was there already";
+            return "kept existing file " + file;
         }
         DurableFiles.secretsOfAgent().write(file, content);
-        return "made " + file;
+        return "created " + file;
     }
 
-    /** @throws RefusedException if something else is there already */
+    /**
+     * Checks that the file either does not exist or has the given content.
+     *
+     * @throws RefusedException if the file has different content
+     */
     static void requireSame(Path file, byte[] content) throws IOException, RefusedException {
         if (Files.exists(file) && !Arrays.equals(Files.readAllBytes(file), content)) {
-            throw new RefusedException(file + " is there already, and is not that of the cluster: move it away");
+            throw new RefusedException("file \"" + file + "\" already exists and differs from the cluster's secret: move it to another directory");
         }
     }
 
-    /** Makes the authority of a cluster unless there is one; returns a sentence about each of its files. */
+    /**
+     * Creates the cluster's certificate authority unless it exists, and returns a status message for each of its files.
+     */
     List<String> makeAuthority() throws IOException, RefusedException {
         if (Authority.isIn(directory)) {
-            return List.of("kept " + directory.resolve(Authority.CERTIFICATES) + ": it was there already");
+            return List.of("kept existing file " + directory.resolve(Authority.CERTIFICATES));
         }
         Path key = directory.resolve(Authority.KEY);
         if (Files.exists(key)) {
-            throw new RefusedException(key + " is there without " + Authority.CERTIFICATES
-                    + ": copy that from another node," + " or remove the key, and this command makes a new authority");
+            throw new RefusedException("CA key \"" + key + "\" exists, but " + Authority.CERTIFICATES + " is missing: copy that file from another node, or remove the key and run this command again to create a new certificate authority");
         }
-        return Authority.make(directory).stream().map(file -> "made " + file).toList();
+        return Authority.make(directory).stream().map(file -> "created " + file).toList();
     }
 
     private String password() {

@@ -17,8 +17,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The agent's file of a node that is being made: one that is still to be written, or one that is there and says the same. It is written last, when all
- * else is in place, so that a run which was broken off can be repeated.
+ * The agent configuration file of a node that is being set up. The file is either still to be written, or already
+ * exists and matches. It is written last, after everything else is in place, so that an interrupted run can be
+ * repeated.
  */
 final class NodeFilePlan {
     private final Path file;
@@ -32,11 +33,11 @@ final class NodeFilePlan {
     }
 
     /**
-     * Changes nothing.
+     * Validates the intended or existing configuration file without changing anything.
      *
-     * @param wanted what the file says if it is not there
-     * @throws ConfigException if it would be wrong, or is
-     * @throws NewSecrets.RefusedException if it is there, and another node's
+     * @param wanted the content to write if the file does not exist
+     * @throws ConfigException if the intended or existing content is invalid
+     * @throws NewSecrets.RefusedException if the file exists and belongs to another node
      */
     static NodeFilePlan of(Path file, NodeFile wanted, Map<String, String> environment)
             throws ConfigException, NewSecrets.RefusedException {
@@ -44,22 +45,21 @@ final class NodeFilePlan {
         LoadedConfig loaded = ConfigFile.readAhead(file, text, environment);
         AgentConfig config = loaded.config();
         if (!config.cluster().equals(wanted.cluster()) || !config.node().equals(wanted.node())) {
-            throw new NewSecrets.RefusedException(file + " is there already, for node " + config.node() + " of cluster "
-                    + config.cluster() + ": it is not replaced by one for node " + wanted.node() + " of cluster "
-                    + wanted.cluster()
-                    + ". Nothing was changed");
+            throw new NewSecrets.RefusedException("configuration file \"" + file + "\" already exists for node " + config.node() + " of cluster " + config.cluster() + ", and will not be replaced by one for node " + wanted.node() + " of cluster " + wanted.cluster() + ". Nothing was changed");
         }
         return new NodeFilePlan(file, text, loaded);
     }
 
-    /** @throws NewSecrets.RefusedException if the file that is there has other nodes, or other addresses of them */
+    /**
+     * Checks that the configuration lists exactly the given members.
+     *
+     * @throws NewSecrets.RefusedException if the existing file has different nodes or addresses
+     */
     void requireMembers(List<Member> members) throws NewSecrets.RefusedException {
         List<Member> present = config().members();
         for (Member member : members) {
             if (present.stream().noneMatch(known -> isSame(known, member)) || members.size() != present.size()) {
-                throw new NewSecrets.RefusedException(file + " is there already, and its peers are others than "
-                        + members.stream().map(Member::id).map(NodeId::name).toList()
-                        + " at the addresses that were given. Nothing was changed");
+                throw new NewSecrets.RefusedException("configuration file \"" + file + "\" already exists, and its peers do not match the nodes " + members.stream().map(Member::id).map(NodeId::name).toList() + " at the given addresses. Nothing was changed");
             }
         }
     }
@@ -83,14 +83,14 @@ final class NodeFilePlan {
         return text.isPresent();
     }
 
-    /** Returns a sentence about it. */
+    /** Writes the file unless it already exists, and returns a status message. */
     String write() throws IOException {
         if (text.isEmpty()) {
-            return "kept " + file + ": it was there already";
+            return "kept existing file " + file;
         }
         DurableFiles files = DurableFiles.ofAgent();
-        files.makeDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file lies in a directory"));
+        files.makeDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory"));
         files.write(file, text.get());
-        return "made " + file;
+        return "created " + file;
     }
 }

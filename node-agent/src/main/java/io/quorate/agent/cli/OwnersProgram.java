@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What root asks for, done as the agent's user: PostgreSQL's programs refuse root, and no file of the agent may become root's. */
+/**
+ * Runs a command again as the agent's user when root has started it. PostgreSQL's programs refuse to run as root, and
+ * the agent's files must not be owned by root.
+ */
 final class OwnersProgram {
     private static final String USER = "unix:uid";
     private static final Path SELF = Path.of("/proc/self");
@@ -27,9 +30,10 @@ final class OwnersProgram {
     }
 
     /**
-     * The exit code of this program with these arguments, run as the agent's user; empty where the user need not change.
+     * Runs this program with the given arguments as the agent's user, and returns its exit code. Returns empty if the
+     * user does not need to change.
      *
-     * @param nothing what is said where no agent has ever run, and there is nothing to do
+     * @param nothing the message to print if no agent has ever run here, so that there is nothing to do
      */
     Optional<Integer> run(List<String> arguments, String nothing, PrintWriter err)
             throws IOException, InterruptedException {
@@ -38,24 +42,28 @@ final class OwnersProgram {
         }
         Optional<Path> made = made();
         if (made.isEmpty()) {
-            err.println(nothing + ": " + config.node() + " was never started here");
+            err.println(nothing + ": node " + config.node() + " was never started on this machine");
             return Optional.of(AgentExit.OK.code());
         }
         return run(made.get(), arguments, err);
     }
 
     /**
-     * The same for a node that is only being made: what its packages have made belongs to the agent's user.
+     * Works like {@link #run(List, String, PrintWriter)} for a node that is still being set up. The agent's user is
+     * taken from the owner of the configuration directory, which the system packages create.
      *
-     * @param file of the agent
+     * @param file the agent configuration file
      */
     static Optional<Integer> runNew(Path file, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
-        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file lies in a directory");
+        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory");
         return runFor(directory, arguments, err);
     }
 
-    /** The same as the owner of a directory, where there is one: of data that no agent has had yet, say. */
+    /**
+     * Runs this program as the owner of the given directory, such as a data directory that no agent has managed yet.
+     * Returns empty if the directory does not exist or the user does not need to change.
+     */
     static Optional<Integer> runFor(Path directory, List<String> arguments, PrintWriter err)
             throws IOException, InterruptedException {
         return isRoot(SELF) && Files.exists(directory) ? run(directory, arguments, err) : Optional.empty();
@@ -78,15 +86,18 @@ final class OwnersProgram {
         try {
             return Optional.of(new ProcessBuilder(command).inheritIO().start().waitFor());
         } catch (IOException e) {
-            err.println("run this as user " + owner.owner().getName() + " (" + e.getMessage() + ")");
+            err.println("run this command as user " + owner.owner().getName() + " (" + e.getMessage() + ")");
             return Optional.of(AgentExit.PRECONDITION.code());
         }
     }
 
-    /** What only the agent's user can have made: the directories that its file names may have been given to it. */
+    /**
+     * Returns a path that only the agent's user can have created, to identify that user. The configured directories
+     * themselves are not suitable, because another user may have created them for the agent.
+     */
     private Optional<Path> made() throws IOException {
         Optional<Path> data = config.postgres().map(PostgresConfig::data).filter(Files::exists);
-        // An agent that waits to found or to join has made nothing else.
+        // An agent that is still waiting to bootstrap or join has created nothing but its lock file.
         Optional<Path> lock =
                 Optional.of(AgentLock.path(config.directories().state())).filter(Files::exists);
         Path raft = config.directories().raft();
@@ -98,7 +109,7 @@ final class OwnersProgram {
         }
     }
 
-    /** Does root run this? */
+    /** Returns true if this process runs as root. */
     static boolean isRoot() throws IOException {
         return isRoot(SELF);
     }

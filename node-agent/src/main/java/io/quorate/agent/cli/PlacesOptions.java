@@ -11,10 +11,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where a new node has what, for the commands that write its file. */
+/**
+ * The options for the directories and the listen address of a new node. They are shared by the commands that write an
+ * agent configuration file.
+ */
 final class PlacesOptions {
     private static final String DIRECTORY = "/var/lib/quorate";
-    /** In memory. Made by the system's packages, as a service's own directory below /run is. */
+    /**
+     * The runtime directory, which is in memory. The system packages create it, as is usual for a service's directory
+     * under /run.
+     */
     private static final Path RUN = Path.of("/run/quorate");
 
     private static final String EVERYWHERE = "0.0.0.0";
@@ -22,28 +28,27 @@ final class PlacesOptions {
     @Option(
             names = "--secrets",
             paramLabel = "DIR",
-            description = "Where passwords and keys are written. Default: secrets beside the agent's file.")
+            description = "Directory for passwords and keys. Default: secrets, next to the agent configuration file.")
     private @Nullable Path secrets;
 
     @Option(
             names = "--directory",
             paramLabel = "DIR",
             description =
-                    "Below which the agent keeps its state and log, and PostgreSQL's data unless --data says otherwise. Default: "
-                            + DIRECTORY + ".")
+                    "Base directory for the agent's state and Raft log, and for the PostgreSQL data directory unless --data is given. Default: " + DIRECTORY + ".")
     private @Nullable Path directory;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "PostgreSQL's data directory. Default: data below --directory.")
+            description = "PostgreSQL data directory. Default: the subdirectory data of --directory.")
     private @Nullable Path data;
 
     @Option(
             names = "--listen",
             paramLabel = "HOST",
             description =
-                    "What the node listens on. Default: the host by which the others know it, or 0.0.0.0 where only this machine reaches itself by that.")
+                    "Host address to listen on. Default: the host at which the other nodes reach this node, or 0.0.0.0 if that name resolves to a loopback address on this machine.")
     private @Nullable String host;
 
     boolean isEmpty() {
@@ -51,28 +56,38 @@ final class PlacesOptions {
     }
 
     /**
-     * @param file of the agent
-     * @param self the node by which the others know it
+     * Returns the paths and the listen host for a new node.
+     *
+     * @param file the agent configuration file
+     * @param self this node, with the addresses at which the other nodes reach it
      */
     NodeFile.Places at(Path file, Member self) {
         return at(file, self, RUN);
     }
 
-    /** @param run for what may be gone after a reboot, if it is there */
+    /**
+     * Returns the paths and the listen host for a new node, using the given runtime directory.
+     *
+     * @param run the directory for files that need not survive a reboot; used only if it exists and is writable
+     */
     NodeFile.Places at(Path file, Member self, Path run) {
         Path base = (directory == null ? Path.of(DIRECTORY) : directory).toAbsolutePath();
-        Path beside = Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file lies in a directory");
+        Path beside = Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory");
         return new NodeFile.Places(
                 base.resolve("state"),
                 base.resolve("raft"),
                 (secrets == null ? beside.resolve("secrets") : secrets).toAbsolutePath(),
-                // A node elsewhere may be one of several on this machine, and none may share it.
+                // A node with a custom directory may be one of several on this machine, and nodes must not share a
+                // lease directory.
                 directory == null && Files.isWritable(run) ? Optional.of(run.resolve("lease")) : Optional.empty(),
                 (data == null ? base.resolve("data") : data).toAbsolutePath(),
                 host == null ? ownHost(Address.parse(self.apiAddress())) : Optional.of(host));
     }
 
-    /** Many systems know their own name as an address that nobody else reaches, such as Debian by its {@code /etc/hosts}. */
+    /**
+     * Returns the wildcard address if this node's host name resolves to a loopback address here. Many systems resolve
+     * their own name that way, such as Debian through {@code /etc/hosts}, and other nodes could not reach that address.
+     */
     private static Optional<String> ownHost(Address known) {
         InetSocketAddress here = known.toSocketAddress();
         boolean isHidden =

@@ -26,13 +26,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent recover-quorum}: goes on without a majority that is lost for good. */
+/**
+ * Implements {@code quorate-agent recover-quorum}, which lets the cluster continue after a majority of its voters is
+ * permanently lost.
+ */
 @Command(
         name = "recover-quorum",
         description =
-                "Goes on without voters that are lost for good, when they are a majority. Run it on the survivor whose log goes"
-                        + " furthest with --lost, on every other survivor with --order and the file that it names; then start their"
-                        + " agents. Without --confirm it only says what it would do. The agent has to be stopped.",
+                "Recover the cluster after a majority of its voters is permanently lost. Run this command with --lost on the surviving node that has the most recent Raft log. Then run it on every other surviving node with --order and the plan file that the first run names, and start the agents. Without --confirm, the command only shows what it would do. The agent must be stopped.",
         mixinStandardHelpOptions = true,
         footer = {
             "  quorate-agent recover-quorum --lost n2,n3",
@@ -51,7 +52,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
             names = "--confirm",
             paramLabel = "CLUSTER",
             description =
-                    "The cluster's name: you know that the lost nodes cannot write any more, and never will again.")
+                    "Specify the cluster name to confirm that the lost nodes can no longer accept writes, and never will again.")
     private @Nullable String confirmed;
 
     @Spec
@@ -61,16 +62,19 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         this.surroundings = surroundings;
     }
 
-    /** Either way to an order. */
+    /**
+     * The two mutually exclusive ways to obtain a recovery plan: create one from the lost nodes, or read one from a
+     * file.
+     */
     static final class What {
         @Option(
                 names = "--lost",
                 split = ",",
                 paramLabel = "NODE",
-                description = "The nodes that are lost, separated by commas; all others survive.")
+                description = "Comma-separated list of the lost nodes. All other nodes are treated as survivors.")
         private Set<String> lost = new TreeSet<>();
 
-        @Option(names = "--order", paramLabel = "FILE", description = "The order that another survivor has made.")
+        @Option(names = "--order", paramLabel = "FILE", description = "Use the recovery plan file that was created on another surviving node.")
         private @Nullable Path order;
     }
 
@@ -86,17 +90,17 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         if (confirmed != null && !confirmed.equals(agent.cluster())) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--confirm: '" + confirmed + "' is not the name of the cluster, '" + agent.cluster() + "'");
+                    "invalid value \"" + confirmed + "\" for --confirm: expected the cluster name \"" + agent.cluster() + "\"");
         }
         try {
             RecoveryWork work = new RecoveryWork(agent);
             if (work.isAgentRunning()) {
-                err.println("the agent of " + agent.node() + " is running: stop it first");
+                err.println("an agent is running for node " + agent.node() + ": stop the agent first");
                 return AgentExit.PRECONDITION.code();
             }
             return carryOut(work, order(work), agent);
         } catch (RecoveryRefusal refusal) {
-            err.println("not recovered: " + refusal.getMessage());
+            err.println("could not recover the quorum: " + refusal.getMessage());
             return AgentExit.NOT_FOUNDED.code();
         }
     }
@@ -106,17 +110,16 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         new RecoveryPlan(order, agent.node()).lines().forEach(out::println);
         if (confirmed == null) {
             work.check(order);
-            out.println("Nothing was changed. To go on: the same again with --confirm " + agent.cluster());
+            out.println("Nothing was changed. To proceed, run the same command with --confirm " + agent.cluster());
             return AgentExit.OK.code();
         }
         work.check(order);
         if (!surroundings.dataDirectories().endServer(agent)) {
-            spec.commandLine().getErr().println("PostgreSQL of " + agent.node() + " could not be ended: end it first");
+            spec.commandLine().getErr().println("could not kill PostgreSQL on " + agent.node() + ": stop the server manually first");
             return AgentExit.PRECONDITION.code();
         }
         Path taken = work.take(order);
-        out.println("Taken. " + (what.order == null ? othersDo(order, agent, taken) : "") + "Start the agent of "
-                + agent.node() + ".");
+        out.println("The recovery plan was accepted. " + (what.order == null ? othersDo(order, agent, taken) : "") + "Start the agent on " + agent.node() + ".");
         return AgentExit.OK.code();
     }
 
@@ -125,8 +128,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         others.remove(agent.node());
         return others.isEmpty()
                 ? ""
-                : "Copy " + taken + " to " + others + ", and run there: quorate-agent recover-quorum --order FILE"
-                        + " --confirm " + agent.cluster() + ". ";
+                : "Copy " + taken + " to " + others + ", and run this command there: quorate-agent recover-quorum --order FILE --confirm " + agent.cluster() + ". ";
     }
 
     private RecoveryOrder order(RecoveryWork work) throws RecoveryRefusal {
@@ -138,9 +140,9 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         try {
             return RecoveryOrder.parse(Files.readString(what.order));
         } catch (MalformedInputException e) {
-            throw new RecoveryRefusal("--order: " + what.order + " is no text file");
+            throw new RecoveryRefusal("--order: \"" + what.order + "\" is not a text file");
         } catch (IOException e) {
-            throw new RecoveryRefusal("--order: " + what.order + " cannot be read (" + e + ")");
+            throw new RecoveryRefusal("--order: could not read file \"" + what.order + "\": " + e);
         } catch (RecoveryRefusal refusal) {
             throw new RecoveryRefusal("--order: " + what.order + ": " + refusal.getMessage());
         }

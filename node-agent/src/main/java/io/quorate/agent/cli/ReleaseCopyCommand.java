@@ -17,12 +17,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent detach-copy}: makes a copy of the cluster's data ready to be recovered or started. */
+/**
+ * Implements {@code quorate-agent detach-copy}, which prepares a copy of the cluster's data to be recovered or started
+ * without Quorate.
+ */
 @Command(
         name = ReleaseCopyCommand.NAME,
         description =
-                "Takes the fence off a copy of the cluster's data, such as pg_basebackup makes. PostgreSQL recovers or starts"
-                        + " it then as any other. Works on any host, also beside an agent. To be run as the owner of the copy, or root.",
+                "Remove the fence from a copy of the cluster's data, such as one taken with pg_basebackup. PostgreSQL can then recover or start the copy like any other data directory. This command works on any host, including one that runs an agent. Run it as the owner of the copy or as root.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent detach-copy /srv/copy")
 final class ReleaseCopyCommand implements Callable<Integer> {
@@ -33,7 +35,7 @@ final class ReleaseCopyCommand implements Callable<Integer> {
     @Mixin
     private ConfigOption config = new ConfigOption();
 
-    @Parameters(paramLabel = "DIRECTORY", description = "The copy.")
+    @Parameters(paramLabel = "DIRECTORY", description = "Directory that contains the copy.")
     private Path copy = Path.of("");
 
     @Spec
@@ -65,7 +67,7 @@ final class ReleaseCopyCommand implements Callable<Integer> {
                     ? ofOwner.get()
                     : surroundings.dataDirectories().releaseCopy(own, directory).print(spec);
         } catch (IOException e) {
-            err.println("run this as the owner of " + directory + ", or as root (" + e + ")");
+            err.println("run this command as the owner of " + directory + " or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();
         }
     }

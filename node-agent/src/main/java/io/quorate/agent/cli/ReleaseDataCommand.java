@@ -16,12 +16,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent detach-data}: gives a data directory back to its owner. */
+/** Implements {@code quorate-agent detach-data}, which removes a data directory from Quorate's management. */
 @Command(
         name = ReleaseDataCommand.NAME,
         description =
-                "Takes the fence off postgres.data, so that PostgreSQL starts as it would without Quorate. Agents leave it"
-                        + " alone from then on. The agent and PostgreSQL have to be stopped. To be run as the agent's user, or root.",
+                "Remove the fence from the data directory postgres.data, so that PostgreSQL starts as it would without Quorate. Agents no longer manage the directory afterwards. The agent and PostgreSQL must be stopped. Run this command as the agent's user or as root.",
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent detach-data", "  quorate-agent detach-data --undo"})
 final class ReleaseDataCommand implements Callable<Integer> {
@@ -34,7 +33,7 @@ final class ReleaseDataCommand implements Callable<Integer> {
 
     @Option(
             names = "--undo",
-            description = "Has the cluster use the data again that were given back: the next agent starts them.")
+            description = "Return a detached data directory to the cluster. The agent manages it again from its next start.")
     private boolean undo;
 
     @Spec
@@ -53,12 +52,12 @@ final class ReleaseDataCommand implements Callable<Integer> {
             return AgentExit.CONFIGURATION.code();
         }
         if (loaded.get().postgres().isEmpty()) {
-            err.println("kind: " + loaded.get().node() + " is a witness: it has no data directory");
+            err.println("kind: " + loaded.get().node() + " is a witness and has no data directory");
             return AgentExit.CONFIGURATION.code();
         }
         if (loaded.get().postgres().flatMap(PostgresConfig::binaries).isEmpty()) {
             err.println(
-                    "postgres.binaries: PostgreSQL's programs were not found; 'quorate-agent check --machine' tells more");
+                    "postgres.binaries: could not find the PostgreSQL programs; run 'quorate-agent check --machine' for details");
             return AgentExit.PRECONDITION.code();
         }
         List<String> same = new ArrayList<>(List.of(
@@ -69,10 +68,10 @@ final class ReleaseDataCommand implements Callable<Integer> {
             same.add("--undo");
         }
         try {
-            Optional<Integer> ofOwner = new OwnersProgram(loaded.get()).run(same, "nothing to release", err);
+            Optional<Integer> ofOwner = new OwnersProgram(loaded.get()).run(same, "nothing to detach", err);
             return ofOwner.isPresent() ? ofOwner.get() : run(loaded.get());
         } catch (IOException e) {
-            err.println("run this as the agent's user, or as root (" + e + ")");
+            err.println("run this command as the agent's user or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();
         }
     }

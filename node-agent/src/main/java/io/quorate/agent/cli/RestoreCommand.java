@@ -23,13 +23,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent restore}: the data that a new cluster is to be founded on, out of a backup. */
+/** Implements {@code quorate-agent restore}, which restores a backup as the initial data of a new cluster. */
 @Command(
         name = RestoreCommand.NAME,
         description =
-                "Restores a backup into this node's data directory before its first start, so that a new cluster begins with it. Found"
-                        + " the cluster with --adopt first. To be run as the agent's user, or root. In a running cluster 'clusterctl"
-                        + " restore' does this.",
+                "Restore a backup into this node's data directory before the agent's first start, so that a new cluster is created from it. Run 'quorate-agent init' with --adopt first. Run this command as the agent's user or as root. To restore a running cluster, use 'clusterctl restore'.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent restore --stanza shop --repository /mnt/backups")
 final class RestoreCommand implements Callable<Integer> {
@@ -43,19 +41,19 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--stanza",
             paramLabel = "NAME",
-            description = "pgBackRest's name for the lost cluster. Default: the name of the new one.")
+            description = "pgBackRest stanza of the lost cluster. Default: the name of the new cluster.")
     private @Nullable String stanza;
 
     @Option(
             names = "--repository",
             paramLabel = "DIRECTORY",
-            description = "Where the backups are. Default: what pgBackRest's own file says.")
+            description = "Directory of the backup repository. Default: the repository in the pgBackRest configuration file.")
     private @Nullable Path repository;
 
     @Option(
             names = "--pgbackrest-config",
             paramLabel = "FILE",
-            description = "pgBackRest's own file. Default: its usual one.")
+            description = "Path of the pgBackRest configuration file. Default: pgBackRest's default file.")
     private @Nullable Path ownFile;
 
     @Option(
@@ -63,28 +61,28 @@ final class RestoreCommand implements Callable<Integer> {
             paramLabel = "STATE",
             defaultValue = "latest",
             description = {
-                "latest: the end of the archive. This is the default.",
-                "A time with its offset from UTC, such as 2026-12-23T07:33:11+01:00: what was committed before it.",
-                "A backup label: the end of that backup.",
-                "lsn:LSN or xid:ID: the state just before that WAL location, or before that transaction committed.",
-                "name:NAME: a restore point of pg_create_restore_point."
+                "latest: recover to the end of the WAL archive. This is the default.",
+                "A time with its UTC offset, such as 2026-12-23T07:33:11+01:00: recover all transactions that committed before that time.",
+                "A backup label: recover to the end of that backup.",
+                "lsn:LSN or xid:ID: recover to just before that WAL location, or just before that transaction committed.",
+                "name:NAME: recover to a restore point created with pg_create_restore_point."
             })
     private String state = "";
 
-    @Option(names = "--inclusive", description = "Also replay the transaction of xid:ID, or the record at lsn:LSN.")
+    @Option(names = "--inclusive", description = "Also replay the transaction given by xid:ID, or the WAL record at lsn:LSN.")
     private boolean isInclusive;
 
     @Option(
             names = "--timeline",
             paramLabel = "NUMBER",
-            description = "Follow this timeline. Default: the one on which the cluster was at the target.")
+            description = "Recover along this timeline. Default: the timeline that the cluster was on at the recovery target.")
     private @Nullable String timeline;
 
     @Option(
             names = "--backup",
             paramLabel = "LABEL",
             description =
-                    "Start from this backup, even if it is damaged. Default: the newest undamaged one that leads to the target.")
+                    "Start from this backup, even if it is damaged. Default: the newest undamaged backup from which the recovery target can be reached.")
     private @Nullable String backup;
 
     @Spec
@@ -112,7 +110,7 @@ final class RestoreCommand implements Callable<Integer> {
                             .restore(loaded.get(), point, err::println)
                             .print(spec);
         } catch (IOException e) {
-            err.println("run this as the agent's user, or as root (" + e + ")");
+            err.println("run this command as the agent's user or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();
         }
     }

@@ -18,10 +18,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent run}: the agent itself. */
+/** Implements {@code quorate-agent run}, which runs the agent. */
 @Command(
         name = RunCommand.NAME,
-        description = "Runs the agent until it is stopped.",
+        description = "Run the agent until it is stopped.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent run --config /etc/quorate/quorate-agent.yaml")
 final class RunCommand implements Callable<Integer> {
@@ -38,14 +38,13 @@ final class RunCommand implements Callable<Integer> {
     @Option(
             names = "--bootstrap",
             description =
-                    "The very first start of a new cluster, given on every node. Never for a node that lost its disks:"
-                            + " that one is taken in as a new member.")
+                    "Bootstrap a new cluster. Specify this option on every node at the very first start. Never use it for a node that has lost its disks; add that node as a new member instead.")
     private boolean bootstrap;
 
     @Option(
             names = TIMEOUT,
             paramLabel = "SECONDS",
-            description = "How long the first start waits for the other nodes. Standard: until they are there.")
+            description = "Maximum time that the first start waits for the other nodes. Default: no limit.")
     private @Nullable String timeout;
 
     @Spec
@@ -64,7 +63,8 @@ final class RunCommand implements Callable<Integer> {
             return AgentExit.CONFIGURATION.code();
         }
         AgentConfig checked = loaded.get().config();
-        // Where the cluster has ended, the owner's server may have taken what an agent needs.
+        // Skip the start checks after a detach, because the detached server may now be using resources that an agent
+        // would need.
         List<String> failures = new ReleaseFile(checked.directories().state()).isThere()
                 ? List.of()
                 : surroundings.startChecks().apply(checked);
@@ -78,7 +78,7 @@ final class RunCommand implements Callable<Integer> {
     private Duration seconds(String text) {
         if (!SECONDS.matcher(text).matches()) {
             throw new ParameterException(
-                    spec.commandLine(), TIMEOUT + " is '" + text + "': allowed is a number of seconds, 1 to 9999999");
+                    spec.commandLine(), "invalid value \"" + text + "\" for " + TIMEOUT + ": expected a number of seconds from 1 to 9999999");
         }
         return Duration.ofSeconds(Long.parseLong(text));
     }

@@ -13,17 +13,18 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent secrets}: the passwords of a new cluster, and the authority that says who belongs to it. */
+/**
+ * Implements {@code quorate-agent secrets}, which creates the passwords and the certificate authority of a new cluster.
+ */
 @Command(
         name = "secrets",
         description =
-                "Makes the passwords of a new cluster and the authority for its certificates, once; copy them to the"
-                        + " secrets_directory of every node. Existing files are kept.",
+                "Create the passwords and the certificate authority (CA) for a new cluster. Run this command once, and copy the files to the secrets_directory of every node. Existing files are kept.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent secrets --directory /etc/quorate/secrets")
 final class SecretsCommand implements Callable<Integer> {
 
-    @Option(names = "--directory", paramLabel = "DIR", required = true, description = "Where; made with mode 0700.")
+    @Option(names = "--directory", paramLabel = "DIR", required = true, description = "Directory for the files. It is created with mode 0700.")
     private Path directory = Path.of("");
 
     @Spec
@@ -35,13 +36,13 @@ final class SecretsCommand implements Callable<Integer> {
         List<String> same =
                 List.of(spec.name(), "--directory", directory.toAbsolutePath().toString());
         try {
-            // What root adds to a node's secrets would keep its agent from starting.
+            // Run as the directory's owner, because secret files owned by root would prevent the agent from starting.
             Optional<Integer> ofOwner = OwnersProgram.runFor(directory, same, err);
             return ofOwner.isPresent() ? ofOwner.get() : make().code();
         } catch (NewSecrets.RefusedException e) {
             err.println(e.getMessage());
         } catch (IOException e) {
-            err.println("--directory: " + directory + " cannot be used: " + e);
+            err.println("--directory: could not use directory \"" + directory + "\": " + e);
         }
         return AgentExit.PRECONDITION.code();
     }

@@ -18,13 +18,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent stop}: the whole node, and not the agent alone. */
+/** Implements {@code quorate-agent stop}, which stops the whole node and not only the agent. */
 @Command(
         name = StopCommand.NAME,
         description =
-                "Stops this node for good: a primary hands over to another node, if one can take over; then PostgreSQL ends in"
-                        + " order, the guards, and the agent. Returns when all of them have ended. To be run as the agent's user,"
-                        + " or root. A signal to the agent ends the agent alone, for a restart.",
+                "Stop the whole node. A primary first switches over to another node, if one can take over. Then PostgreSQL shuts down cleanly, followed by the guards and the agent. The command returns when all of them have exited. Run it as the agent's user or as root. To stop only the agent, for example to restart it, send it a signal instead.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent stop")
 final class StopCommand implements Callable<Integer> {
@@ -43,8 +41,7 @@ final class StopCommand implements Callable<Integer> {
             names = "--timeout",
             paramLabel = "SECONDS",
             description =
-                    "Kill PostgreSQL if it has not shut down after this time, 1 to 3600. By default the checkpoint and the"
-                            + " shutdown continue for as long as they make progress.")
+                    "Kill PostgreSQL if it has not shut down after this many seconds (1 to 3600). By default, the checkpoint and the shutdown continue for as long as they make progress.")
     private Optional<Integer> timeout = Optional.empty();
 
     @Spec
@@ -59,7 +56,7 @@ final class StopCommand implements Callable<Integer> {
         if (timeout.filter(seconds -> seconds < SHORTEST || seconds > LONGEST).isPresent()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--timeout: " + timeout.get() + " is not between " + SHORTEST + " and " + LONGEST);
+                    "invalid value \"" + timeout.get() + "\" for --timeout: expected a number of seconds from " + SHORTEST + " to " + LONGEST);
         }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded =
@@ -73,11 +70,10 @@ final class StopCommand implements Callable<Integer> {
                 config.path(surroundings.environment()).toAbsolutePath().toString()));
         timeout.ifPresent(seconds -> same.addAll(List.of("--timeout", seconds.toString())));
         try {
-            Optional<Integer> ofOwner = new OwnersProgram(loaded.get()).run(same, "nothing runs", err);
+            Optional<Integer> ofOwner = new OwnersProgram(loaded.get()).run(same, "nothing to stop", err);
             return ofOwner.isPresent() ? ofOwner.get() : stop(loaded.get());
         } catch (IOException e) {
-            err.println("this node cannot be stopped by " + System.getProperty("user.name")
-                    + ": run this as the agent's user, or as root (" + e + ")");
+            err.println("could not stop this node as user " + System.getProperty("user.name") + ": run this command as the agent's user or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();
         }
     }

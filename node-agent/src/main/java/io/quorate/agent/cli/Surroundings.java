@@ -9,9 +9,10 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * What every command may need from outside.
+ * The external dependencies of the agent's commands.
  *
- * @param newNodeChecks what stands in the way of a node whose file is still to be written at this path
+ * @param newNodeChecks returns the failed start checks for a node whose configuration file is still to be written at
+ *     the given path
  */
 record Surroundings(
         AgentLauncher launcher,
@@ -21,7 +22,7 @@ record Surroundings(
         BiFunction<AgentConfig, Path, List<String>> newNodeChecks,
         InputReader input) {
 
-    /** All of the standard input, as text. */
+    /** Reads standard input as text. */
     @FunctionalInterface
     interface InputReader {
         String get() throws IOException;

@@ -6,9 +6,9 @@ import java.io.UncheckedIOException;
 import java.util.Properties;
 import picocli.CommandLine.IVersionProvider;
 
-/** The version that this program was built as. */
+/** Provides the version number of this build. */
 public final class Version implements IVersionProvider {
-    /** Maven puts it into the jar. */
+    /** The properties file that Maven adds to the jar. */
     private static final String BUILD = "/META-INF/maven/io.quorate/node-agent/pom.properties";
 
     @Override
@@ -16,7 +16,7 @@ public final class Version implements IVersionProvider {
         return new String[] {"quorate-agent " + number() + " (Java " + Runtime.version() + ")"};
     }
 
-    /** {@code development} when the classes do not come from a jar. */
+    /** Returns the version number, or {@code development} if the classes are not loaded from a jar. */
     public static String number() {
         try (InputStream stream = Version.class.getResourceAsStream(BUILD)) {
             if (stream == null) {
@@ -26,7 +26,7 @@ public final class Version implements IVersionProvider {
             properties.load(stream);
             return properties.getProperty("version", "development");
         } catch (IOException e) {
-            throw new UncheckedIOException("reading " + BUILD, e);
+            throw new UncheckedIOException("could not read resource " + BUILD, e);
         }
     }
 }

@@ -4,10 +4,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code quorate-agent version}. */
+/** Implements {@code quorate-agent version}, which prints the version. */
 @Command(
         name = "version",
-        description = "Prints the version.",
+        description = "Print the version.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent version")
 final class VersionCommand implements Runnable {

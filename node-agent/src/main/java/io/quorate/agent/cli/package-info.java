@@ -1,8 +1,9 @@
 /**
- * The commands of {@code quorate-agent}: one class each. They read arguments and configuration and hand over to what does the work.
+ * Contains the commands of {@code quorate-agent}, one class per command. Each command parses its arguments, reads the
+ * configuration and delegates the work.
  *
- * <p>stdout carries the result, stderr everything else; wrong input is answered with a message and an exit code, never with a stack
- * trace. Start reading at {@link io.quorate.agent.cli.AgentCli}.
+ * <p>Results go to stdout and everything else to stderr. Invalid input produces a message and an exit code, never a
+ * stack trace. Start reading at {@link io.quorate.agent.cli.AgentCli}.
  */
 @NullMarked
 package io.quorate.agent.cli;

@@ -8,10 +8,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A host and a TCP port, written {@code host:port}; an IPv6 address stands in brackets. Nothing is looked up until {@link
- * #toSocketAddress}.
+ * A host and a TCP port, written as {@code host:port}, with an IPv6 address in brackets. The host name is not resolved
+ * until {@link #toSocketAddress} is called.
  *
- * @param host name or literal address, without brackets
+ * @param host a host name or an IP address, without brackets
  * @param port 1 to 65535
  */
 public record Address(String host, int port) {
@@ -20,21 +20,25 @@ public record Address(String host, int port) {
     private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
     private static final int MAX_PORT = 65535;
 
-    /** What {@link #parse} accepts, for messages to people. */
+    /** Describes the addresses that {@link #parse} accepts, for use in error messages. */
     public static final String RULE =
-            "host:port with a port of 1 to " + MAX_PORT + ", such as 10.0.0.1:7400 or [::1]:7400";
+            "host:port with a port from 1 to " + MAX_PORT + ", such as 10.0.0.1:7400 or [::1]:7400";
 
     public Address {
         if (port < 1 || port > MAX_PORT) {
-            throw new IllegalArgumentException("port " + port + ": allowed is 1 to " + MAX_PORT);
+            throw new IllegalArgumentException("invalid value \"" + port + "\" for port: expected an integer from 1 to " + MAX_PORT);
         }
     }
 
-    /** @throws IllegalArgumentException if the text is not {@link #RULE} */
+    /**
+     * Parses an address of the form {@code host:port}.
+     *
+     * @throws IllegalArgumentException if the text does not match {@link #RULE}
+     */
     public static Address parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("address '" + text + "': allowed is " + RULE);
+            throw new IllegalArgumentException("invalid value \"" + text + "\" for address: expected " + RULE);
         }
         String host = matcher.group(1);
         boolean bracketed = host.startsWith("[");
@@ -45,7 +49,10 @@ public record Address(String host, int port) {
         return new Address(host, other);
     }
 
-    /** True only for what is loopback beyond doubt: a name other than localhost is not looked up and counts as reachable. */
+    /**
+     * Returns true only if the address is certainly a loopback address. A host name other than localhost is not
+     * resolved, and is assumed to be reachable from other machines.
+     */
     public boolean isLoopback() {
         if (host.equals("localhost") || IPV4_LOOPBACK.matcher(host).matches()) {
             return true;
@@ -53,17 +60,17 @@ public record Address(String host, int port) {
         return host.contains(":") && literal().isLoopbackAddress();
     }
 
-    /** Does it stand for every address of the machine? Something to listen on, nothing that a peer could dial. */
+    /** Returns true for the wildcard address. A server can listen on that address, but a peer cannot connect to it. */
     public boolean isWildcard() {
         return WILDCARDS.contains(host) || (host.contains(":") && literal().isAnyLocalAddress());
     }
 
-    /** Could two sockets not listen on both? */
+    /** Returns true if two sockets could not listen on this address and the other one at the same time. */
     public boolean collidesWith(Address other) {
         return port == other.port && (host.equals(other.host) || isWildcard() || other.isWildcard());
     }
 
-    /** Looks the host up; the result is unresolved when it is not known. */
+    /** Resolves the host name. The result is an unresolved address if the host is unknown. */
     public InetSocketAddress toSocketAddress() {
         return new InetSocketAddress(host, port);
     }
@@ -72,7 +79,7 @@ public record Address(String host, int port) {
         try {
             return InetAddress.getByName(host);
         } catch (UnknownHostException e) {
-            throw new IllegalArgumentException("address '" + this + "': allowed is " + RULE, e);
+            throw new IllegalArgumentException("invalid value \"" + this + "\" for address: expected " + RULE, e);
         }
     }
 

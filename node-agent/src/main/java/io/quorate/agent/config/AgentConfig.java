@@ -15,15 +15,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Everything that one agent was told, checked. Comes from {@link ConfigFile}.
+ * The validated configuration of one agent, as read by {@link ConfigFile}.
  *
- * @param members the voters of the first topology, this node among them; after the founding the recorded topology counts
- * @param postgres empty for a witness
- * @param cluster name of the cluster, by the rule of {@link NodeId}
- * @param clusterSettings proposed when the cluster is founded; afterwards the recorded ones count
- * @param guardStopTimeFloor what this node's guard is taken to need at least, however fast it was when tried
- * @param statusInterval how often soft state is sent to the other agents
- * @param isPlaintext the file says {@code transport: plaintext}: no TLS, whatever lies among the secrets
+ * @param members the initial voters, including this node; once the cluster is created, the members in the Raft log take
+ *     precedence
+ * @param postgres the PostgreSQL settings; empty for a witness
+ * @param cluster the cluster name, which follows the same rules as a {@link NodeId}
+ * @param clusterSettings the settings that are proposed when the cluster is created; afterwards, those in the Raft log
+ *     take precedence
+ * @param guardStopTimeFloor the minimum time that this node's guard is assumed to need to kill PostgreSQL, even if the
+ *     measured time is shorter
+ * @param statusInterval how often this node sends its status to the other agents
+ * @param isPlaintext true if the file specifies {@code transport: plaintext}, which disables TLS even if the secrets
+ *     include a certificate authority
  */
 public record AgentConfig(
         String cluster,
@@ -44,17 +48,18 @@ public record AgentConfig(
         members = List.copyOf(members);
     }
 
-    /** This node in the first topology. */
+    /** Returns this node's entry in the initial member list. */
     public Member self() {
         return members.stream()
                 .filter(member -> member.id().equals(node))
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException(node + " is not among its peers"));
+                .orElseThrow(() -> new IllegalStateException("node " + node + " is not listed in peers"));
     }
 
     /**
-     * Where others find the HTTP interface: on the host of this node's API when it listens on every address. Empty without one. An address
-     * that only this machine reaches is told as it is.
+     * Returns the URL at which others can reach the HTTP interface, or empty if there is none. If the interface listens
+     * on the wildcard address, the URL uses the host of this node's API address. A loopback address is returned
+     * unchanged.
      */
     public Optional<String> httpUrl() {
         Address api = Address.parse(self().apiAddress());
@@ -62,7 +67,7 @@ public record AgentConfig(
                 .map(address -> "http://" + (address.isWildcard() ? api.withPort(address.port()) : address));
     }
 
-    /** With the deadline elsewhere. */
+    /** Returns a copy of this configuration with a different lease directory. */
     public AgentConfig withLease(Path directory) {
         return new AgentConfig(
                 cluster,
@@ -80,23 +85,24 @@ public record AgentConfig(
                 isPlaintext);
     }
 
-    /** Settings of the cluster to be founded. */
+    /** Returns the settings with which the cluster is created. */
     public ClusterSettings toClusterSettings() {
         return clusterSettings;
     }
 
     /**
-     * What the adapter of PostgreSQL must know.
+     * Returns the configuration for the PostgreSQL adapter.
      *
-     * @throws IllegalStateException on a witness, or when no binaries were found, which {@link StartChecks} reports before
+     * @throws IllegalStateException on a witness, or if the PostgreSQL programs were not found, which
+     *     {@link StartChecks} reports earlier
      */
     public ServerConfig toServerSettings() {
         PostgresConfig server =
-                postgres.orElseThrow(() -> new IllegalStateException(node + " is a witness: it has no PostgreSQL"));
+                postgres.orElseThrow(() -> new IllegalStateException(node + " is a witness and does not run PostgreSQL"));
         return new ServerConfig(
                 cluster,
                 node,
-                server.binaries().orElseThrow(() -> new IllegalStateException("PostgreSQL's programs were not found")),
+                server.binaries().orElseThrow(() -> new IllegalStateException("could not find the PostgreSQL programs")),
                 server.data(),
                 directories.postgres(),
                 server.listen().host(),
@@ -114,63 +120,79 @@ public record AgentConfig(
                 hooks.onRoleChange());
     }
 
-    /** This node's own, as soon as it is made; empty without TLS. */
+    /**
+     * Returns the path of this node's certificate, which may not have been created yet. Returns empty if TLS is not
+     * used.
+     */
     private Optional<Path> certificate() {
         boolean hasTls = !isPlaintext && Authority.isNeeded(directories.secrets(), directories.state());
         return hasTls ? Optional.of(NodeIdentity.fileIn(directories.tls())) : Optional.empty();
     }
 
     /**
-     * Where the agent keeps what; absolute. None lies inside another except below the state directory.
+     * The agent's directories, as absolute paths. No directory is inside another one, except that all may be inside the
+     * state directory.
      *
-     * @param state the founding word, the marker "initialised", what the agent writes for its PostgreSQL
-     * @param raft the replicated log; losing it means coming back as a new member
-     * @param secrets password files, mode 0600
-     * @param lease the deadline that the guard reads; memory (tmpfs) is best
+     * @param state contains the bootstrap state file, the "initialised" marker, and the files that the agent generates
+     *     for PostgreSQL
+     * @param raft contains the Raft log; a node that loses it must rejoin as a new member
+     * @param secrets contains the password files, with mode 0600
+     * @param lease contains the lease deadline that the guard reads; it should be in memory (tmpfs)
      */
     public record Directories(Path state, Path raft, Path secrets, Path lease) {
 
-        /** What this node shows of itself, and what clusterctl needs on this machine. */
+        /**
+         * Returns the directory for this node's certificate and for the client certificate file that clusterctl uses on
+         * this machine.
+         */
         public Path tls() {
             return state.resolve("tls");
         }
 
-        /** The agent's own files of PostgreSQL: managed configuration, private socket. */
+        /**
+         * Returns the directory for the PostgreSQL files that the agent owns: the managed configuration and the private
+         * socket.
+         */
         public Path postgres() {
             return state.resolve("postgres");
         }
     }
 
     /**
-     * Where the agent itself listens: for its peers on loopback, unless they speak TLS or the file says {@code transport: plaintext}.
+     * The addresses on which the agent listens. The Raft and API addresses must be loopback addresses, unless TLS is
+     * used or the file specifies {@code transport: plaintext}.
      *
-     * @param http for load balancers and monitoring, on any address; empty when it has no HTTP interface
-     * @param role where whoever connects is told the node's role in one word; empty when there is no such port
+     * @param http the address for load balancers and monitoring, which may be any address; empty if there is no HTTP
+     *     interface
+     * @param role the address that sends the node's role as one word to every connecting client; empty if there is no
+     *     such port
      */
     public record ListenAddresses(Address raft, Address api, Optional<Address> http, Optional<Address> role) {}
 
     /**
-     * The operator's programs. They come from this node's own file, never from what the cluster agrees on.
+     * The hook programs that the operator has configured. They always come from this node's own configuration file,
+     * never from the Raft log.
      *
-     * @param timeout of one call
+     * @param timeout the time limit for one call of a hook
      */
     public record Hooks(Optional<Path> onRoleChange, Duration timeout) {}
 
     /**
-     * Timing and space of the replicated log.
+     * The timing and disk space settings of the Raft log.
      *
-     * @param minFreeSpaceBytes below this the volume of the Raft directory counts as full
+     * @param minFreeSpaceBytes the free space below which the volume of the Raft directory counts as full
      */
     public record RaftSettings(Duration electionTimeoutMin, Duration electionTimeoutMax, long minFreeSpaceBytes) {}
 
     /**
-     * This node's PostgreSQL.
+     * The settings of this node's PostgreSQL server.
      *
-     * @param binaries directory of postgres, pg_ctl and the others; empty when none was named and none was found
-     * @param config the user's own settings
-     * @param hba the user's own pg_hba lines
-     * @param adopt a data directory with content may be taken over by the founding of a cluster
-     * @param divergentWalQuota bytes that the copies of WAL which rewinds discarded may take
+     * @param binaries the directory that contains postgres, pg_ctl and the other programs; empty if none was configured
+     *     or found
+     * @param config the file with the user's own PostgreSQL parameters
+     * @param hba the file with the user's own pg_hba.conf rules
+     * @param adopt true if an existing data directory may be adopted when the cluster is created
+     * @param divergentWalQuota the maximum size in bytes of the retained copies of WAL that rewinds have discarded
      */
     public record PostgresConfig(
             Path data,

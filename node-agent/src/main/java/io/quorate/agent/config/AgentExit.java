@@ -1,21 +1,22 @@
 package io.quorate.agent.config;
 
 /**
- * How {@code quorate-agent} ends. After {@link #USAGE}, {@link #CONFIGURATION} and {@link #NOT_FOUNDED} a person has to change something
- * first, and a restart only repeats the message; after {@link #STOPPED} nobody wants one; after every other code a supervisor may restart it.
+ * The exit codes of {@code quorate-agent}. After {@link #USAGE}, {@link #CONFIGURATION} or {@link #NOT_FOUNDED}, the
+ * operator must change something, and a restart would only repeat the error. After {@link #STOPPED}, a restart is not
+ * wanted. After any other code, a service manager may restart the agent.
  */
 public enum AgentExit {
-    OK(0, "done, or stopped as asked"),
-    FENCED(1, "fenced and stopped: restart me"),
-    USAGE(2, "wrong command line"),
-    CONFIGURATION(3, "wrong configuration"),
-    PRECONDITION(4, "something on this machine is missing, in use or not permitted"),
+    OK(0, "success, or the agent was stopped on request"),
+    FENCED(1, "the agent fenced PostgreSQL and exited; restart the agent"),
+    USAGE(2, "invalid command line"),
+    CONFIGURATION(3, "invalid configuration"),
+    PRECONDITION(4, "a required resource on this machine is missing, in use or not accessible"),
     NOT_FOUNDED(
             5,
-            "not initialised, no member any more, or refused to found, join or recover the cluster, or it was released"),
-    LOG_DEAD(6, "fenced and stopped because the Raft log is dead: restart me"),
-    DEFECT(7, "a defect of Quorate; the log has the details"),
-    STOPPED(8, "the whole node was stopped, by 'quorate-agent stop' or because the cluster was released");
+            "the node is not initialized or is no longer a member, a bootstrap, join or recovery was refused, or the cluster was detached"),
+    LOG_DEAD(6, "the agent fenced PostgreSQL and exited because the Raft log failed; restart the agent"),
+    DEFECT(7, "internal error in Quorate; see the agent log for details"),
+    STOPPED(8, "the whole node was stopped, by 'quorate-agent stop' or because the cluster was detached");
 
     private final int code;
     private final String meaning;
@@ -25,12 +26,12 @@ public enum AgentExit {
         this.meaning = meaning;
     }
 
-    /** The exit code of the process, 0 to 8. */
+    /** Returns the exit code of the process, from 0 to 8. */
     public int code() {
         return code;
     }
 
-    /** Half a sentence for people. */
+    /** Returns a short description of the exit code for the help text. */
     public String meaning() {
         return meaning;
     }

@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** From single values to a checked configuration: derived defaults, rules between settings, records. */
+/**
+ * Builds a validated configuration from the parsed setting values. It derives the defaults that depend on other
+ * settings, checks the rules between settings, and creates the configuration records.
+ */
 final class ConfigAssembly {
     private final SettingValues values;
     private final List<SettingValues> peers;
@@ -23,7 +26,11 @@ final class ConfigAssembly {
     private final boolean isAuthorityAwaited;
     private final PeerRules peerRules;
 
-    /** @param isAuthorityAwaited the secrets are not there yet, and will have one */
+    /**
+     * Creates the assembly for one configuration file.
+     *
+     * @param isAuthorityAwaited true if the secrets have not been written yet but will include a certificate authority
+     */
     ConfigAssembly(
             SettingValues values,
             List<SettingValues> peers,
@@ -160,17 +167,15 @@ final class ConfigAssembly {
     private List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         if (peers.size() % 2 == 0) {
-            warnings.add("peers: " + peers.size() + " voters survive the loss of no more nodes than "
-                    + (peers.size() - 1) + " would: an odd number is better");
+            warnings.add("peers: " + peers.size() + " voters tolerate no more node failures than " + (peers.size() - 1) + " voters: an odd number is recommended");
         }
         if (peers.size() == 1) {
-            warnings.add("peers: there is one voter: nothing can fail over");
+            warnings.add("peers: the cluster has only one voter, so failover is not possible");
         }
-        // No reason to stay down: the cluster needs this agent more than the hook does.
+        // This is only a warning, because a running agent matters more to the cluster than the hook does.
         values.find(Schema.HOOKS_ON_ROLE_CHANGE)
                 .filter(program -> !Files.isRegularFile(program) || !Files.isExecutable(program))
-                .ifPresent(program -> warnings.add(Schema.HOOKS_ON_ROLE_CHANGE.path() + ": is '" + program
-                        + "', which cannot be run: allowed is the path of one program, without arguments"));
+                .ifPresent(program -> warnings.add(Schema.HOOKS_ON_ROLE_CHANGE.path() + ": \"" + program + "\" is not executable: expected the path of one program, without arguments"));
         return warnings;
     }
 }

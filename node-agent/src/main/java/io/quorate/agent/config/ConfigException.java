@@ -2,19 +2,23 @@ package io.quorate.agent.config;
 
 import java.util.List;
 
-/** A configuration that cannot be used. The message lists every problem, one a line. */
+/** Thrown when the configuration is invalid. The message lists every problem, one per line. */
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final transient List<String> problems;
 
-    /** @param problems as {@link #problems} says */
+    /**
+     * Creates an exception for the given problems.
+     *
+     * @param problems the messages, in the form described at {@link #problems}
+     */
     public ConfigException(List<String> problems) {
         super(String.join(System.lineSeparator(), problems));
         this.problems = List.copyOf(problems);
     }
 
-    /** One sentence each: where, which key, the value found and what is allowed. */
+    /** Returns one message per problem. Each names the location, the key, the actual value and the expected value. */
     public List<String> problems() {
         return problems;
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Reads an agent's YAML file: strictly, and with all problems told at once. */
+/** Reads the agent configuration file. Validation is strict, and all errors are reported together. */
 public final class ConfigFile {
     private final Path file;
     private final Optional<String> draft;
@@ -35,9 +35,10 @@ public final class ConfigFile {
     }
 
     /**
-     * The configuration that the file and the variables of the environment give together, with origins and warnings.
+     * Reads the configuration from the file and the environment variables, with the source of each value and any
+     * warnings.
      *
-     * @throws ConfigException naming every problem
+     * @throws ConfigException with a message for every problem
      */
     public static LoadedConfig read(Path file, Map<String, String> environment) throws ConfigException {
         return read(file, environment, PostgresBinaries.ofThisMachine(environment));
@@ -49,9 +50,9 @@ public final class ConfigFile {
     }
 
     /**
-     * The same for a node that is only now given its secrets, with an authority among them.
+     * Reads the configuration of a node that is about to receive its secrets, including the CA certificate.
      *
-     * @param draft what the file is to say; empty where it is there already
+     * @param draft the intended content of the file, or empty if the file already exists
      */
     public static LoadedConfig readAhead(Path file, Optional<String> draft, Map<String, String> environment)
             throws ConfigException {
@@ -71,7 +72,7 @@ public final class ConfigFile {
 
     private YamlNode.Section document() throws ConfigException {
         Optional<YamlNode> root = new YamlReader(file.toString(), problems).read(text());
-        // A document that does not parse has no keys to check: more messages would only hide the one that counts.
+        // Stop at a syntax error. There are no keys to check, and further messages would only hide the important one.
         problems.throwIfAny();
         if (root.isPresent() && root.get() instanceof YamlNode.Section section) {
             return section;
@@ -80,19 +81,18 @@ public final class ConfigFile {
         problems.add(
                 file.toString(),
                 "",
-                "is " + found + ": allowed is a YAML file of settings (see quorate-agent.example.yaml)");
+                "the file content is " + found + ": expected a YAML mapping of settings (see quorate-agent.example.yaml)");
         problems.throwIfAny();
-        throw new IllegalStateException("a problem was added above");
+        throw new IllegalStateException("unreachable: the problem added above should have caused an exception");
     }
 
     private String text() throws ConfigException {
         try {
             return draft.isPresent() ? draft.get() : YamlText.read(file);
         } catch (NoSuchFileException e) {
-            throw new ConfigException(List.of(file + ": does not exist: name the agent's YAML file with --config,"
-                    + " or have 'quorate-agent init' or 'join' make it"));
+            throw new ConfigException(List.of("configuration file \"" + file + "\" does not exist: specify the file with --config, or create it with 'quorate-agent init' or 'quorate-agent join'"));
         } catch (IOException e) {
-            throw new ConfigException(List.of(file + ": cannot be read: " + e));
+            throw new ConfigException(List.of("could not read configuration file \"" + file + "\": " + e));
         }
     }
 
@@ -115,9 +115,7 @@ public final class ConfigFile {
             problems.add(
                     source,
                     Schema.PEERS,
-                    "is " + list.map(YamlNode::description).orElse("missing")
-                            + ": allowed is a list with every voter, this node included, such as"
-                            + " [{name: node-a, raft: host:port, api: host:port, postgres: host:port}]");
+                    "the value is " + list.map(YamlNode::description).orElse("missing") + ": expected a list of all voters, including this node, such as [{name: node-a, raft: host:port, api: host:port, postgres: host:port}]");
         }
         return peers;
     }
@@ -129,8 +127,7 @@ public final class ConfigFile {
             problems.add(
                     place,
                     path,
-                    "is " + item.description() + ": allowed is a section with "
-                            + PeerSettings.ALL.stream().map(Setting::path).collect(Collectors.joining(", ")));
+                    "the value is " + item.description() + ": expected a section with the keys " + PeerSettings.ALL.stream().map(Setting::path).collect(Collectors.joining(", ")));
             return Optional.empty();
         }
         SettingValues values = new SettingValues(place, path + ".", problems);

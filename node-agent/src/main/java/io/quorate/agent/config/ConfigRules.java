@@ -15,9 +15,12 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** What settings must be to each other. Each rule speaks only when all its settings could be read. */
+/** Checks the constraints between settings. A constraint is checked only if all of its settings could be parsed. */
 final class ConfigRules {
-    /** The path of a Unix socket ends at 107 bytes; what follows the state directory in it needs the rest. */
+    /**
+     * The maximum length of the state directory's path in bytes. A Unix socket path is limited to 107 bytes, and the
+     * socket's path below the state directory needs the rest.
+     */
     static final int LONGEST_STATE_DIRECTORY = 70;
 
     private final SettingValues values;
@@ -25,8 +28,10 @@ final class ConfigRules {
     private final boolean isAuthorityAwaited;
 
     /**
-     * @param dataPeers how many of the peers have a PostgreSQL
-     * @param isAuthorityAwaited the secrets are not there yet, and will have an authority
+     * Creates the checks for one configuration.
+     *
+     * @param dataPeers the number of peers that run PostgreSQL
+     * @param isAuthorityAwaited true if the secrets have not been written yet but will include a certificate authority
      */
     ConfigRules(SettingValues values, long dataPeers, boolean isAuthorityAwaited) {
         this.isAuthorityAwaited = isAuthorityAwaited;
@@ -67,14 +72,14 @@ final class ConfigRules {
                             .filter(values::isWritten)
                             .findFirst()
                             .orElse(Schema.LEASE_DURATION),
-                    "unsafe lease: " + e.getMessage());
+                    "unsafe lease timing: " + e.getMessage());
             return;
         }
         values.find(Schema.LEASE_GUARD_STOP_TIME_FLOOR)
                 .ifPresent(floor -> guardStopTime(floor, duration.get(), margin.get(), renewal.get()));
     }
 
-    /** A node whose guard counts as this slow could never become primary. */
+    /** Rejects a guard stop time that is too long for the lease, because the node could never become primary. */
     private void guardStopTime(Duration floor, Duration duration, Duration margin, Duration renewal) {
         Duration needed = LeaseArithmetic.leastMargin(duration, floor);
         Duration kept = needed.compareTo(margin) > 0 ? needed : margin;
@@ -82,9 +87,7 @@ final class ConfigRules {
         if (duration.compareTo(least) < 0) {
             values.complain(
                     Schema.LEASE_GUARD_STOP_TIME_FLOOR,
-                    "is " + Quantities.of(floor) + ": a lease of " + Quantities.of(duration)
-                            + " would have to last at least " + Quantities.of(least)
-                            + " with that; allowed is less, or a longer lease.duration");
+                    "invalid value \"" + Quantities.of(floor) + "\": it requires a lease of at least " + Quantities.of(least) + ", but the lease is " + Quantities.of(duration) + ". Reduce this setting or increase lease.duration");
         }
     }
 
@@ -94,12 +97,14 @@ final class ConfigRules {
         if (min.isPresent() && max.isPresent() && min.get().compareTo(max.get()) >= 0) {
             values.complain(
                     Schema.RAFT_ELECTION_TIMEOUT_MAX,
-                    "is " + Quantities.of(max.get()) + ": allowed is more than raft.election_timeout_min, which is "
-                            + Quantities.of(min.get()) + " (equal time-outs let candidates collide)");
+                    "invalid value \"" + Quantities.of(max.get()) + "\": expected more than raft.election_timeout_min, which is " + Quantities.of(min.get()) + " (equal timeouts cause split votes)");
         }
     }
 
-    /** A strict cluster that can never have enough standbys would never acknowledge anything. */
+    /**
+     * Checks the durability settings. A cluster in strict mode that can never have enough standbys would never
+     * acknowledge a write.
+     */
     private void durability() {
         boolean isStrict =
                 values.find(Schema.DURABILITY).filter(Durability.STRICT::equals).isPresent();
@@ -108,14 +113,13 @@ final class ConfigRules {
         if (isStrict && dataPeers > 0 && asked.isPresent() && asked.get() > standbys) {
             values.complain(
                     Schema.ACKNOWLEDGEMENTS,
-                    "is " + asked.get() + " with durability strict, and peers has " + standbys
-                            + " standbys at most: allowed is as many as there are standbys (or durability quorum)");
+                    "invalid value \"" + asked.get() + "\" with durability strict: expected at most " + standbys + ", the number of standbys in peers. Reduce this setting or use durability quorum");
         }
         if (values.find(Schema.EAGER_FAILOVER).orElse(false)
                 && values.find(Schema.DURABILITY).equals(Optional.of(Durability.ASYNC))) {
             values.complain(
                     Schema.EAGER_FAILOVER,
-                    "is true with durability async, where only the lease keeps the old primary from acknowledging: allowed is false (or durability quorum or strict)");
+                    "invalid value \"true\" with durability async, where only the lease stops the old primary from acknowledging writes: set it to false, or use durability quorum or strict");
         }
     }
 
@@ -126,20 +130,19 @@ final class ConfigRules {
         if (isWitness) {
             Schema.within(Schema.OF_A_NODE, "postgres.").values().stream()
                     .filter(values::isWritten)
-                    .forEach(setting -> values.complain(setting, "a witness has no PostgreSQL: take the setting out"));
+                    .forEach(setting -> values.complain(setting, "a witness does not run PostgreSQL: remove this setting"));
             return;
         }
         if (values.isMissing(Schema.POSTGRES_DATA) && values.find(Schema.KIND).isPresent()) {
             values.complain(
                     Schema.POSTGRES_DATA,
-                    "is missing: allowed is " + Format.PATH.allowed()
-                            + " (or kind: witness for a node without PostgreSQL)");
+                    "the setting is missing: expected " + Format.PATH.allowed() + " (or set kind: witness for a node without PostgreSQL)");
         }
         if (values.find(Schema.POSTGRES_SUPERUSER).equals(values.find(Schema.POSTGRES_APPLICATION_ROLE))) {
             values.find(Schema.POSTGRES_SUPERUSER)
                     .ifPresent(role -> values.complain(
                             Schema.POSTGRES_APPLICATION_ROLE,
-                            "is '" + role + "', the superuser: allowed is a role of its own"));
+                            "invalid value \"" + role + "\": expected a role other than the superuser"));
         }
         outsideData(Schema.POSTGRES_CONFIG);
         outsideData(Schema.POSTGRES_HBA);
@@ -151,8 +154,7 @@ final class ConfigRules {
         if (data.isPresent() && file.isPresent() && file.get().startsWith(data.get())) {
             values.complain(
                     setting,
-                    "is " + file.get() + ", inside postgres.data (" + data.get()
-                            + "): allowed is a file outside, because a clone or a rewind replaces what lies inside");
+                    "invalid value \"" + file.get() + "\": expected a file outside postgres.data (" + data.get() + "), because a clone or a rewind replaces the contents of that directory");
         }
     }
 
@@ -170,11 +172,7 @@ final class ConfigRules {
                 && values.find(Schema.TRANSPORT).isEmpty()) {
             values.complain(
                     setting,
-                    "is " + address.get()
-                            + ", which others can reach without encryption or password, and whoever reaches this"
-                            + " port can promote: allowed is a loopback address, or any with TLS (make an authority once with"
-                            + " 'quorate-agent secrets --directory DIR' and copy DIR to the secrets_directory of every node), or"
-                            + " any together with 'transport: plaintext' on a network that only the nodes can reach");
+                    "address " + address.get() + " is reachable from other machines without encryption or authentication, and anyone who can reach this port can promote a node. Use a loopback address; or enable TLS (create a certificate authority once with 'quorate-agent secrets --directory DIR', and copy DIR to the secrets_directory of every node); or set 'transport: plaintext' if only the nodes can reach this network");
         }
     }
 
@@ -194,8 +192,7 @@ final class ConfigRules {
         if (first.isPresent() && second.isPresent() && first.get().collidesWith(second.get())) {
             values.complain(
                     other,
-                    "is " + second.get() + ", as " + one.path() + " (" + first.get()
-                            + "): allowed is a port of its own");
+                    "address " + second.get() + " conflicts with " + one.path() + " (" + first.get() + "): use a different port");
         }
     }
 
@@ -219,8 +216,7 @@ final class ConfigRules {
         if (bytes > LONGEST_STATE_DIRECTORY) {
             values.complain(
                     Schema.STATE_DIRECTORY,
-                    "is " + bytes + " bytes long (" + state + "): allowed is up to " + LONGEST_STATE_DIRECTORY
-                            + ", because a Unix socket lies below it and its path ends at 107");
+                    "the path \"" + state + "\" is " + bytes + " bytes long: expected at most " + LONGEST_STATE_DIRECTORY + ", because the directory contains a Unix socket, whose path is limited to 107 bytes");
         }
         Path reserved = new Directories(state, state, state, state).postgres();
         Stream.of(Schema.RAFT_DIRECTORY, Schema.SECRETS_DIRECTORY, Schema.LEASE_DIRECTORY, Schema.POSTGRES_DATA)
@@ -229,7 +225,6 @@ final class ConfigRules {
                         .isPresent())
                 .forEach(setting -> values.complain(
                         setting,
-                        "is in " + reserved
-                                + ", where the agent keeps PostgreSQL's managed files: allowed is another"));
+                        "the directory is inside " + reserved + ", which is reserved for the PostgreSQL files that the agent manages: choose another directory"));
     }
 }

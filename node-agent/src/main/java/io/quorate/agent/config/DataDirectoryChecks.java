@@ -11,7 +11,10 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** What PostgreSQL demands of its data directory, said before PostgreSQL says it in a log that nobody reads. */
+/**
+ * Checks PostgreSQL's requirements for its data directory, so that a problem is reported at agent start and not only in
+ * the server log.
+ */
 final class DataDirectoryChecks {
     private static final Set<PosixFilePermission> TOO_OPEN = EnumSet.of(
             PosixFilePermission.GROUP_WRITE,
@@ -40,18 +43,19 @@ final class DataDirectoryChecks {
                 mode();
             }
         } catch (IOException e) {
-            fail(data + " cannot be examined: " + e);
+            fail("could not check directory \"" + data + "\": " + e);
         }
         return failures;
     }
 
-    /** A clone is made beside the directory and takes its place; what stood there is moved aside. */
+    /**
+     * Checks that the parent directory is writable. A clone is created next to the data directory and then replaces it,
+     * and the old directory is retained there too.
+     */
     private void parent() {
         Path parent = data.getParent();
         if (parent != null && !machine.isWritable(parent)) {
-            fail(parent
-                    + ", the directory above it, is not writable for this process: give it to its user (chown), because"
-                    + " a clone is made beside the data directory and then takes its place");
+            fail("parent directory \"" + parent + "\" is not writable by the agent's user: change its owner (chown), because a clone is created next to the data directory and then replaces it");
         }
     }
 
@@ -59,17 +63,14 @@ final class DataDirectoryChecks {
         int owner = machine.ownerOf(data);
         int process = machine.processUid();
         if (owner != process) {
-            fail(data + " belongs to " + Files.getOwner(data).getName() + " (uid " + owner
-                    + "), the agent runs with uid " + process
-                    + ": allowed is the same, because PostgreSQL refuses the directory of another user");
+            fail("directory \"" + data + "\" is owned by " + Files.getOwner(data).getName() + " (uid " + owner + "), but the agent runs with uid " + process + ": they must be the same, because PostgreSQL rejects a data directory that another user owns");
         }
     }
 
     private void mode() throws IOException {
         Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(data);
         if (permissions.stream().anyMatch(TOO_OPEN::contains)) {
-            fail(data + " has mode " + PosixFilePermissions.toString(permissions)
-                    + ": allowed is 0700 or 0750 (chmod 700 " + data + ")");
+            fail("directory \"" + data + "\" has mode " + PosixFilePermissions.toString(permissions) + ", expected 0700 or 0750: run 'chmod 700 " + data + "'");
         }
     }
 

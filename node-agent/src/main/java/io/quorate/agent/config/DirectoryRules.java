@@ -5,21 +5,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Which directories may lie inside which: a clone or a rewind must never touch the log, the marker or a password. */
+/**
+ * Checks that the configured directories do not overlap. A clone or a rewind must never touch the Raft log, the agent's
+ * state files or a password.
+ */
 final class DirectoryRules {
 
     /** A directory and the setting that names it. */
     record Named(Setting<?> setting, Path path) {}
 
-    /** Two directories that must be apart. */
+    /** An error about two directories that overlap but must be separate. */
     record Overlap(Setting<?> setting, String sentence) {}
 
     private DirectoryRules() {}
 
     /**
-     * Every directory is apart from every other, but all may lie below the state directory.
+     * Returns an error for each directory that is inside another one. As an exception, any directory may be inside the
+     * state directory.
      *
-     * @param resolved what a path really is: the same, or with symbolic links followed
+     * @param resolved maps a path to the path to compare: either the same path, or the path with symbolic links
+     *     resolved
      */
     static List<Overlap> overlaps(List<Named> directories, UnaryOperator<Path> resolved) {
         List<Overlap> found = new ArrayList<>();
@@ -28,9 +33,7 @@ final class DirectoryRules {
                 if (!one.equals(other) && isForbidden(one, other, resolved)) {
                     found.add(new Overlap(
                             one.setting(),
-                            "is " + one.path() + ", which is or lies inside "
-                                    + other.setting().path() + " (" + other.path()
-                                    + "): allowed is a directory of its own"));
+                            "directory \"" + one.path() + "\" is the same as or inside " + other.setting().path() + " (" + other.path() + "): use a separate directory"));
                 }
             }
         }

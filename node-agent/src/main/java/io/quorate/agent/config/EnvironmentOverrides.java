@@ -9,24 +9,31 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Settings given by environment variables: {@code QUORATE_} and the path in capitals, {@code QUORATE_LEASE_DURATION} for {@code
- * lease.duration}. They win over the file. {@code QUORATE_PEERS} holds the whole list as YAML.
+ * Reads settings from environment variables, which override the configuration file. A variable's name is
+ * {@code QUORATE_} followed by the setting's path in upper case, such as {@code QUORATE_LEASE_DURATION} for
+ * {@code lease.duration}. {@code QUORATE_PEERS} contains the whole peer list as YAML.
  */
 final class EnvironmentOverrides {
     static final String PEERS_VARIABLE = Setting.VARIABLE_PREFIX + "PEERS";
     static final String PLACE = "environment";
 
-    /** Variables with our prefix that are no settings: they belong to the launcher, the command line, the log and the service. */
+    /**
+     * The variables that have the Quorate prefix but are not settings. They configure the launcher, the command line,
+     * logging and the service.
+     */
     static final Set<String> NO_SETTINGS = Set.of(
             "QUORATE_CONFIG",
             "QUORATE_AGENT_JAVA_OPTS",
             "QUORATE_AGENT_LOG_LEVEL",
             "QUORATE_AGENT_SOCKET_LINK_DIRECTORY");
 
-    /** What the scripts for a local cluster are told. */
+    /** The prefix of the variables that configure the scripts for a local cluster. */
     private static final String SCRIPTS_PREFIX = "QUORATE_LOCAL_";
 
-    /** Names of variables are long and alike: more slips would suggest a wrong one. */
+    /**
+     * The maximum edit distance for a suggestion. Variable names are long and similar, so a larger distance would
+     * produce wrong suggestions.
+     */
     private static final int MOST_SLIPS = 2;
 
     private final Map<String, String> environment;
@@ -37,7 +44,10 @@ final class EnvironmentOverrides {
         this.problems = problems;
     }
 
-    /** Texts by the path of their setting; variables that look like settings and are none become problems. */
+    /**
+     * Returns the raw values by setting path. A variable that has the prefix but matches no setting is reported as a
+     * problem.
+     */
     Map<String, Found> read(List<Setting<?>> settings) {
         Map<String, String> paths = new LinkedHashMap<>();
         settings.forEach(setting -> paths.put(setting.variable(), setting.path()));
@@ -58,7 +68,7 @@ final class EnvironmentOverrides {
         return found;
     }
 
-    /** The list of peers as YAML, if it is given. */
+    /** Returns the peer list as YAML, if the variable is set. */
     Optional<String> peers() {
         return Optional.ofNullable(environment.get(PEERS_VARIABLE));
     }
@@ -67,7 +77,6 @@ final class EnvironmentOverrides {
         return NearMiss.of(variable, known)
                 .filter(near -> NearMiss.slips(variable, near) <= MOST_SLIPS)
                 .map(near -> ": did you mean " + near + "?")
-                .orElse(": allowed is " + Setting.VARIABLE_PREFIX
-                        + " and the path of a setting in capitals, such as QUORATE_POSTGRES_LISTEN");
+                .orElse(": expected " + Setting.VARIABLE_PREFIX + " followed by the path of a setting in upper case, such as QUORATE_POSTGRES_LISTEN");
     }
 }

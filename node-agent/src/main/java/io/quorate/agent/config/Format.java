@@ -14,11 +14,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How the text of a setting becomes a value.
+ * Defines how the text of a setting is parsed into a value.
  *
- * @param unit for the example file: what the text is
- * @param allowed for messages: what the reader accepts
- * @param reader throws IllegalArgumentException or ArithmeticException for anything else
+ * @param unit the type of the value, as shown in the example configuration file
+ * @param allowed describes the accepted values, for error messages
+ * @param reader parses the text, and throws IllegalArgumentException or ArithmeticException if it is invalid
  */
 record Format<T>(Class<T> type, String unit, String allowed, Function<String, T> reader) {
     private static final Map<String, Long> BYTES =
@@ -50,14 +50,18 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
                     CrashPolicy.Action.FAILOVER));
     static final Format<String> TRANSPORT = choice("plaintext", String.class, Map.of("plaintext", "plaintext"));
 
-    /** An identifier of PostgreSQL that needs no quotes. */
+    /** A PostgreSQL identifier that does not need quoting. */
     static final Format<String> IDENTIFIER = new Format<>(
             String.class,
             "name",
-            "a lower-case letter or _, then lower-case letters, digits or _, at most 63 in all, not beginning with pg_",
+            "a lower-case letter or _, followed by lower-case letters, digits or _, at most 63 characters in total and not starting with pg_",
             Format::identifier);
 
-    /** What the text means. @throws IllegalArgumentException or ArithmeticException if it is not {@link #allowed} */
+    /**
+     * Parses the text.
+     *
+     * @throws IllegalArgumentException or ArithmeticException if the text does not match {@link #allowed}
+     */
     T read(String text) {
         return reader.apply(text);
     }
@@ -67,16 +71,16 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
         return new Format<>(
                 Duration.class,
                 "duration (ms, s, min, h)",
-                "a duration of " + range + ", written like 500ms, 6s or 2min",
+                "a duration from " + range + ", such as 500ms, 6s or 2min",
                 text -> within(Durations.parse(text).orElseThrow(() -> new IllegalArgumentException(text)), min, max));
     }
 
-    /** Bytes, at least so many. */
+    /** Returns the format for a size in bytes with the given minimum. */
     static Format<Long> size(long min) {
         return new Format<>(
                 Long.class,
                 "size (kB, MB, GB, TB)",
-                "a size of " + Quantities.ofBytes(min) + " or more, written like 512kB, 16MB or 1GB",
+                "a size of at least " + Quantities.ofBytes(min) + ", such as 512kB, 16MB or 1GB",
                 text -> within(bytes(text), min, Long.MAX_VALUE));
     }
 
@@ -84,7 +88,7 @@ record Format<T>(Class<T> type, String unit, String allowed, Function<String, T>
         return new Format<>(
                 Integer.class,
                 "whole number, " + min + " to " + max,
-                "a whole number of " + min + " to " + max,
+                "an integer from " + min + " to " + max,
                 text -> within(Integer.parseInt(text), min, max));
     }
 

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A configuration and what to tell about it.
+ * A parsed configuration, with the information that is shown to the operator.
  *
- * @param values every setting in force, with its origin
- * @param warnings what is allowed and probably not meant
+ * @param values every setting in effect, with its source
+ * @param warnings messages about values that are valid but probably unintended
  */
 public record LoadedConfig(AgentConfig config, List<EffectiveValue> values, List<String> warnings) {
     /**
-     * A setting as it is in force.
+     * The effective value of one setting.
      *
-     * @param value as one would write it in the file
-     * @param place {@code default}, {@code environment}, or file and line
+     * @param value the value as it would be written in the file
+     * @param place the source of the value: {@code default}, {@code environment}, or a file and line
      */
     public record EffectiveValue(String path, String value, String place) {
 

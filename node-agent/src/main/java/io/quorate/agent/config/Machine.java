@@ -4,23 +4,28 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** What the start checks ask the operating system. */
+/** The operating system queries that the start checks need. */
 interface Machine {
 
-    /** User that this process runs as; 0 is root. */
+    /** Returns the user ID of this process; 0 is root. */
     int processUid();
 
     int ownerOf(Path path) throws IOException;
 
-    /** May this process create entries in an existing directory? */
+    /** Returns true if this process may create entries in the given existing directory. */
     boolean isWritable(Path directory);
 
-    /** Why nothing could be listening there now, as half a sentence; empty when it could. */
+    /**
+     * Returns the reason why the agent could not listen on the address now, as a short phrase, or empty if it could.
+     */
     Optional<String> whyNotListenable(Address address);
 
-    /** Does a process with this number live? */
+    /** Returns true if a process with this ID exists. */
     boolean isAlive(long pid);
 
-    /** Does the PostgreSQL still run that an agent with this lease directory saw last, wherever its data directory is now? */
+    /**
+     * Returns true if the PostgreSQL server that an agent last recorded in this lease directory is still running, even
+     * if its data directory has been moved.
+     */
     boolean isLastServerRunning(Path leaseDirectory);
 }

@@ -4,13 +4,13 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Finds what a person probably meant to type. */
+/** Suggests the intended spelling for a mistyped word. */
 final class NearMiss {
     private static final int LETTERS_PER_SLIP = 3;
 
     private NearMiss() {}
 
-    /** The nearest candidate, if it is near: about one slip for every three letters. */
+    /** Returns the closest candidate, if its edit distance is at most about one third of the word's length. */
     static Optional<String> of(String word, Collection<String> candidates) {
         int allowed = Math.max(1, word.length() / LETTERS_PER_SLIP);
         return candidates.stream()
@@ -19,7 +19,10 @@ final class NearMiss {
                         .thenComparing(candidate -> candidate));
     }
 
-    /** Optimal string alignment distance: letters inserted, deleted, replaced, or swapped with their neighbour. */
+    /**
+     * Returns the optimal string alignment distance: the number of letters that must be inserted, deleted, replaced or
+     * swapped with a neighbor.
+     */
     static int slips(String one, String other) {
         int[][] distance = new int[one.length() + 1][other.length() + 1];
         for (int i = 0; i <= one.length(); i++) {

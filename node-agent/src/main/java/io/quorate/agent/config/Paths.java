@@ -6,34 +6,33 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Questions about directories of which some part may not exist yet. */
+/** Provides checks for directory paths that may not exist yet. */
 final class Paths {
 
     private Paths() {}
 
-    /** Why the process could not create or fill the directory; empty when it can. */
+    /** Returns the reason why this process could not create or write to the directory, or empty if it can. */
     static Optional<String> whyNotWritable(Path directory, Machine machine) {
         Path existing = nearest(directory);
         if (!Files.isDirectory(existing)) {
-            return Optional.of(existing + " is not a directory");
+            return Optional.of("\"" + existing + "\" is not a directory");
         }
         if (machine.isWritable(existing)) {
             return Optional.empty();
         }
         return Optional.of(
                 existing.equals(directory)
-                        ? directory + " is not writable for this process: give it to its user (chown)"
-                        : directory + " does not exist, and " + existing
-                                + " is not writable for this process: create it and give it to the agent's user (chown)");
+                        ? "directory \"" + directory + "\" is not writable by the agent's user: change its owner (chown)"
+                        : "directory \"" + directory + "\" does not exist, and \"" + existing + "\" is not writable by the agent's user: create the directory and make that user its owner (chown)");
     }
 
-    /** The path with the symbolic links of its existing part followed. */
+    /** Returns the path with the symbolic links in its existing part resolved. */
     static Path withLinksFollowed(Path path) {
         Path existing = nearest(path);
         try {
             return existing.toRealPath().resolve(existing.relativize(path)).normalize();
         } catch (IOException e) {
-            throw new UncheckedIOException("following the links of " + existing, e);
+            throw new UncheckedIOException("could not resolve the symbolic links in \"" + existing + "\"", e);
         }
     }
 

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What the list of peers must be: names and addresses unique, this node in it, somebody to hold data. */
+/**
+ * Validates the peer list. Names and addresses must be unique, the list must include this node, and at least one peer
+ * must run PostgreSQL.
+ */
 final class PeerRules {
     private final SettingValues node;
     private final List<SettingValues> peers;
@@ -30,12 +33,11 @@ final class PeerRules {
             peers.get(0)
                     .complain(
                             PeerSettings.POSTGRES,
-                            "is missing, as from every peer: allowed is host:port for at least one; a cluster needs a node"
-                                    + " with PostgreSQL");
+                            "the setting is missing for every peer: expected host:port for at least one, because a cluster needs a node that runs PostgreSQL");
         }
     }
 
-    /** This node's entry. */
+    /** Returns this node's entry in the peer list. */
     Optional<SettingValues> own() {
         Optional<NodeId> name = node.find(Schema.NODE);
         return peers.stream()
@@ -50,7 +52,7 @@ final class PeerRules {
                     .filter(name -> !seen.add(name))
                     .ifPresent(name -> peer.complain(
                             PeerSettings.NAME,
-                            "is '" + name + "', as of a peer before it: allowed is a name of its own"));
+                            "the name \"" + name + "\" is already used by an earlier peer: names must be unique"));
         }
     }
 
@@ -66,14 +68,14 @@ final class PeerRules {
     private static void address(
             SettingValues peer, Setting<Address> setting, Address address, Map<Address, NodeId> seen) {
         if (address.isWildcard()) {
-            peer.complain(setting, "is " + address + ": allowed is an address that the other nodes can connect to");
+            peer.complain(setting, "invalid value \"" + address + "\": expected an address that the other nodes can connect to");
             return;
         }
         Optional<NodeId> name = peer.find(PeerSettings.NAME);
         NodeId earlier = name.isEmpty() ? seen.get(address) : seen.putIfAbsent(address, name.get());
         if (earlier != null) {
             peer.complain(
-                    setting, "is " + address + ", which " + earlier + " has already: allowed is an address of its own");
+                    setting, "address " + address + " is already used by " + earlier + ": addresses must be unique");
         }
     }
 
@@ -83,9 +85,9 @@ final class PeerRules {
         if (kind.isPresent() && kind.get() == MemberKind.DATA && !hasAddress) {
             own.complain(
                     PeerSettings.POSTGRES,
-                    "is missing: this node has kind data, allowed is the host:port of its PostgreSQL");
+                    "the setting is missing: expected the host:port of this node's PostgreSQL, because its kind is data");
         } else if (kind.isPresent() && kind.get() == MemberKind.WITNESS && hasAddress) {
-            own.complain(PeerSettings.POSTGRES, "is there, but this node has kind witness: allowed is to leave it out");
+            own.complain(PeerSettings.POSTGRES, "a witness does not run PostgreSQL: remove this setting, or change the node's kind");
         }
     }
 
@@ -93,12 +95,6 @@ final class PeerRules {
         node.find(Schema.NODE)
                 .ifPresent(name -> node.complain(
                         Schema.NODE,
-                        "is '" + name + "', which is not in peers: allowed is one of "
-                                + String.join(
-                                        ", ",
-                                        peers.stream()
-                                                .flatMap(peer -> peer.find(PeerSettings.NAME).stream())
-                                                .map(NodeId::toString)
-                                                .toList())));
+                        "invalid value \"" + name + "\": expected one of the names in peers: " + String.join(", ", peers.stream().flatMap(peer -> peer.find(PeerSettings.NAME).stream()).map(NodeId::toString).toList())));
     }
 }

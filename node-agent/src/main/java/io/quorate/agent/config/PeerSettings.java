@@ -6,7 +6,7 @@ import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
 
-/** What the file says of each peer, and the member that the cluster is founded with for it. */
+/** Defines the settings of one entry in the peer list, and converts an entry to an initial cluster member. */
 final class PeerSettings {
     static final Setting<NodeId> NAME = Setting.required("name", Format.NODE);
     static final Setting<Address> RAFT = Setting.required("raft", Format.ADDRESS);

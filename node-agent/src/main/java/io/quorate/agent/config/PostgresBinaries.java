@@ -14,9 +14,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Looks for PostgreSQL's programs: in PATH, then where Debian and the RPMs of postgresql.org put each version. */
+/**
+ * Finds the PostgreSQL programs in PATH, or in the per-version directories of the Debian packages and the
+ * postgresql.org RPMs.
+ */
 final class PostgresBinaries {
-    /** What the agent calls. A directory counts when it has them all. */
+    /** The programs that the agent runs. A directory qualifies only if it contains all of them. */
     static final List<String> PROGRAMS =
             List.of("postgres", "pg_ctl", "initdb", "pg_basebackup", "pg_rewind", "pg_controldata");
 
@@ -26,8 +29,11 @@ final class PostgresBinaries {
     private final List<Path> roots;
 
     /**
-     * @param searchPath directories, first match wins
-     * @param roots directories with one directory for each version, {@code 15/bin} or {@code pgsql-15/bin}
+     * Creates a finder for the given directories.
+     *
+     * @param searchPath the directories to search, in order
+     * @param roots directories that have one subdirectory per major version, such as {@code 15/bin} or
+     *     {@code pgsql-15/bin}
      */
     PostgresBinaries(List<Path> searchPath, List<Path> roots) {
         this.searchPath = List.copyOf(searchPath);
@@ -43,7 +49,10 @@ final class PostgresBinaries {
         return new PostgresBinaries(searchPath, List.of(Path.of("/usr/lib/postgresql"), Path.of("/usr")));
     }
 
-    /** Programs for this data directory: of its version if it has one, else the first in PATH, else the newest. */
+    /**
+     * Returns the directory of the programs for this data directory. It prefers the data directory's major version,
+     * then the first match in PATH, and then the newest installed version.
+     */
     Optional<Path> find(Path data) {
         List<Path> versioned = versioned();
         Optional<String> version = versionOf(data);
@@ -60,7 +69,7 @@ final class PostgresBinaries {
                 .findFirst();
     }
 
-    /** The programs that a directory lacks. */
+    /** Returns the required programs that are missing from the directory. */
     static List<String> missing(Path directory) {
         return PROGRAMS.stream()
                 .filter(program -> !Files.isExecutable(directory.resolve(program)))
@@ -83,7 +92,7 @@ final class PostgresBinaries {
         try (Stream<Path> entries = Files.list(root)) {
             return entries.toList();
         } catch (IOException e) {
-            throw new UncheckedIOException("looking for PostgreSQL below " + root, e);
+            throw new UncheckedIOException("could not search for PostgreSQL in \"" + root + "\"", e);
         }
     }
 
@@ -92,7 +101,10 @@ final class PostgresBinaries {
         return matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
     }
 
-    /** Empty when there is none, or it cannot be read: then the start checks have more to say about the directory. */
+    /**
+     * Returns the data directory's major version from PG_VERSION. Returns empty if the file is missing or unreadable;
+     * the start checks report problems with the directory.
+     */
     private static Optional<String> versionOf(Path data) {
         try {
             return Optional.of(Files.readString(data.resolve("PG_VERSION")).strip());

@@ -3,7 +3,7 @@ package io.quorate.agent.config;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects what is wrong, so that a person is told everything at once. */
+/** Collects configuration errors, so that all of them are reported together. */
 final class Problems {
     private final List<String> sentences = new ArrayList<>();
 

@@ -2,14 +2,14 @@ package io.quorate.agent.config;
 
 import java.time.Duration;
 
-/** Quantities the way the configuration file writes them. */
+/** Formats durations and sizes as they are written in the configuration file. */
 final class Quantities {
     private static final String[] BYTE_UNITS = {"kB", "MB", "GB", "TB"};
     private static final int STEP = 1024;
 
     private Quantities() {}
 
-    /** The largest unit that leaves no rest: {@code 6s}, {@code 500ms}. */
+    /** Formats a duration in the largest unit that represents it exactly, such as {@code 6s} or {@code 500ms}. */
     static String of(Duration duration) {
         long millis = duration.toMillis();
         if (millis % 1000 != 0 || millis == 0) {
@@ -22,7 +22,7 @@ final class Quantities {
         return seconds % 60 == 0 ? seconds / 60 + "min" : seconds + "s";
     }
 
-    /** The largest unit that leaves no rest: {@code 16MB}. */
+    /** Formats a size in the largest unit that represents it exactly, such as {@code 16MB}. */
     static String ofBytes(long bytes) {
         long count = bytes / STEP;
         int unit = 0;

@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Every setting there is. The example file explains each; a test compares the two. */
+/**
+ * Defines all settings of the agent configuration file. The example file documents each of them, and a test checks that
+ * the two agree.
+ */
 final class Schema {
     static final Setting<String> CLUSTER = Setting.required("cluster", Format.NAME);
     static final Setting<NodeId> NODE = Setting.required("node", Format.NODE);
@@ -80,7 +83,10 @@ final class Schema {
     static final Setting<Duration> LEASE_RENEWAL_INTERVAL = Setting.defaulted(
             "lease.renewal_interval", Format.duration(Duration.ofMillis(100), Duration.ofMinutes(10)), "1s");
 
-    /** Anything else that the lease counts on is recorded; how fast a machine is, is its own affair. */
+    /**
+     * This is the only lease setting that is local to a node, because it depends on the machine's speed. The other
+     * lease settings are recorded in the Raft log.
+     */
     static final Setting<Duration> LEASE_GUARD_STOP_TIME_FLOOR = Setting.defaulted(
             "lease.guard_stop_time_floor",
             Format.duration(LeaseArithmetic.GUARD_STOP_TIME, Duration.ofMinutes(1)),
@@ -99,7 +105,10 @@ final class Schema {
     static final Setting<Duration> PRIMARY_CRASH_MIN_FAILOVER_INTERVAL = Setting.defaulted(
             "primary_crash.min_failover_interval", Format.duration(Duration.ZERO, Duration.ofHours(24)), "2min");
 
-    /** Followers notice a dead leader after up to twice the timeout; the lease counts on an election within 3 s. */
+    /**
+     * The upper limit for the election timeouts. Followers detect a failed leader after up to twice the timeout, and
+     * the lease timing assumes an election within 3 s.
+     */
     static final Duration LONGEST_ELECTION_TIMEOUT = Duration.ofMillis(1200);
 
     static final Setting<Duration> RAFT_ELECTION_TIMEOUT_MIN = Setting.defaulted(
@@ -111,7 +120,7 @@ final class Schema {
     static final Setting<Duration> STATUS_INTERVAL = Setting.defaulted(
             "status_interval", Format.duration(Duration.ofMillis(100), Duration.ofSeconds(2)), "500ms");
 
-    /** The list of peers; each of its items has the settings of {@link PeerSettings}. */
+    /** The key of the peer list. Each entry has the settings defined in {@link PeerSettings}. */
     static final String PEERS = "peers";
 
     static final List<Setting<?>> OF_A_NODE = List.of(
@@ -159,7 +168,10 @@ final class Schema {
 
     private Schema() {}
 
-    /** The settings of a section by the rest of their path; the section "" is the whole file. */
+    /**
+     * Returns the settings in a section, keyed by their path relative to that section. The section "" is the whole
+     * file.
+     */
     static Map<String, Setting<?>> within(List<Setting<?>> settings, String section) {
         Map<String, Setting<?>> found = new TreeMap<>();
         settings.stream()

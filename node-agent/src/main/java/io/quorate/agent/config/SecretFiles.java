@@ -10,12 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The password files that every node has, with the same content: made once by whoever creates the cluster, read by the agents. */
+/**
+ * Defines and checks the password files, which are identical on every node. They are created once, together with the
+ * cluster, and the agents only read them.
+ */
 public final class SecretFiles {
-    /** Password of the role that standbys connect as. */
+    /** The password file of the role that standbys connect as. */
     public static final String REPLICATION = "replication.password";
 
-    /** Password of the role for applications. */
+    /** The password file of the application role. */
     public static final String APPLICATION = "application.password";
 
     public static final List<String> NAMES = List.of(REPLICATION, APPLICATION);
@@ -24,7 +27,7 @@ public final class SecretFiles {
 
     private SecretFiles() {}
 
-    /** What is wrong with the files of a directory, each as {@code prefix: sentence}. */
+    /** Returns the problems with the password files in the directory, each in the form {@code prefix: message}. */
     static List<String> failures(Path directory, String prefix) {
         List<String> failures = new ArrayList<>();
         NAMES.forEach(name -> failure(directory.resolve(name)).forEach(text -> failures.add(prefix + ": " + text)));
@@ -33,23 +36,21 @@ public final class SecretFiles {
 
     private static List<String> failure(Path file) {
         if (!Files.exists(file)) {
-            return List.of(file + " is missing: make it once with 'quorate-agent secrets --directory "
-                    + file.getParent() + "' and copy the files to every node");
+            return List.of("password file \"" + file + "\" does not exist: create it once with 'quorate-agent secrets --directory " + file.getParent() + "', and copy the files to every node");
         }
         if (!Files.isReadable(file)) {
-            return List.of(file + " is not readable for this process: give it to the agent's user (chown)");
+            return List.of("password file \"" + file + "\" is not readable by the agent's user: change its owner (chown)");
         }
         try {
             Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(file);
             if (!OWNER_ONLY.containsAll(permissions)) {
-                return List.of(file + " has mode " + PosixFilePermissions.toString(permissions)
-                        + ": allowed is 0600 (chmod 600 " + file + ")");
+                return List.of("password file \"" + file + "\" has mode " + PosixFilePermissions.toString(permissions) + ", expected 0600: run 'chmod 600 " + file + "'");
             }
             return RawText.read(file).isBlank()
-                    ? List.of(file + " is empty: remove it and make it with 'quorate-agent secrets'")
+                    ? List.of("password file \"" + file + "\" is empty: remove it, and create it again with 'quorate-agent secrets'")
                     : List.of();
         } catch (IOException e) {
-            return List.of(file + " cannot be examined: " + e);
+            return List.of("could not check password file \"" + file + "\": " + e);
         }
     }
 }

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Takes the texts of known settings out of a piece of a document, and names every key that is not one. */
+/** Extracts the raw values of known settings from a section of a YAML document, and reports every unknown key. */
 final class SectionReader {
     private final String source;
     private final List<Setting<?>> settings;
@@ -19,8 +19,10 @@ final class SectionReader {
     private final Problems problems;
 
     /**
-     * @param displayPrefix what stands before a path in messages: {@code peers[0].}
-     * @param keysOfOthers keys of the outermost section that somebody else reads
+     * Creates a reader for the given settings.
+     *
+     * @param displayPrefix the prefix for paths in messages, such as {@code peers[0].}
+     * @param keysOfOthers top-level keys that other code reads, and that are therefore not reported as unknown
      */
     SectionReader(
             String source,
@@ -35,7 +37,7 @@ final class SectionReader {
         this.problems = problems;
     }
 
-    /** The texts by the path of their setting. */
+    /** Returns the raw values by setting path. */
     Map<String, Found> read(YamlNode.Section section) {
         Map<String, Found> found = new LinkedHashMap<>();
         readInto(found, section, "");
@@ -61,11 +63,11 @@ final class SectionReader {
         if (node instanceof YamlNode.Scalar scalar) {
             return scalar.text();
         }
-        String remedy = node instanceof YamlNode.Empty ? "; to have the default, leave the key out" : "";
+        String remedy = node instanceof YamlNode.Empty ? "; omit the key to use the default" : "";
         complain(
                 node,
                 setting.path(),
-                "is " + node.description() + ": allowed is " + setting.format().allowed() + remedy);
+                "the value is " + node.description() + ": expected " + setting.format().allowed() + remedy);
         return null;
     }
 
@@ -76,9 +78,7 @@ final class SectionReader {
             complain(
                     node,
                     path,
-                    "is " + node.description() + ": allowed is a section with the keys "
-                            + String.join(
-                                    ", ", Schema.within(settings, path + ".").keySet()));
+                    "the value is " + node.description() + ": expected a section with the keys " + String.join(", ", Schema.within(settings, path + ".").keySet()));
         }
     }
 
@@ -91,7 +91,7 @@ final class SectionReader {
         Optional<String> near = NearMiss.of(key, here).map(prefix::concat).or(() -> elsewhere(key));
         return "unknown setting"
                 + near.map(path -> ": did you mean " + displayPrefix + path + "?")
-                        .orElse(": allowed here are " + String.join(", ", here));
+                        .orElse(": expected one of " + String.join(", ", here));
     }
 
     private Optional<String> elsewhere(String key) {

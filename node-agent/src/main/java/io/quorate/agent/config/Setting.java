@@ -3,22 +3,23 @@ package io.quorate.agent.config;
 import java.util.Locale;
 
 /**
- * One setting: where it stands in the file, how it is read, and what holds without it.
+ * Defines one setting: its path in the configuration file, its format and its default.
  *
- * @param path keys with dots between, {@code lease.duration}
- * @param defaultText the default as one would write it, or a description of it, as presence says
+ * @param path the keys separated by dots, such as {@code lease.duration}
+ * @param defaultText the default value as it would be written in the file, or a description of the default, depending
+ *     on {@code presence}
  */
 record Setting<T>(String path, Format<T> format, Presence presence, String defaultText) {
     static final String VARIABLE_PREFIX = "QUORATE_";
 
-    /** What it means that a setting is not there. */
+    /** Defines what happens when a setting is not specified. */
     enum Presence {
         REQUIRED,
-        /** The default text is read in its place. */
+        /** The default text is parsed as the value. */
         DEFAULTED,
-        /** Another setting, or what is found on the machine, decides. */
+        /** The value is derived from another setting or detected on the machine. */
         DERIVED,
-        /** It is not in force. */
+        /** The setting has no value. */
         OPTIONAL
     }
 
@@ -38,7 +39,7 @@ record Setting<T>(String path, Format<T> format, Presence presence, String defau
         return new Setting<>(path, format, Presence.OPTIONAL, description);
     }
 
-    /** The environment variable that overrides it. */
+    /** Returns the name of the environment variable that overrides this setting. */
     String variable() {
         return VARIABLE_PREFIX + path.toUpperCase(Locale.ROOT).replace('.', '_');
     }

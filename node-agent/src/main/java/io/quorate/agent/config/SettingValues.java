@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The settings of a node or of a peer, read. What could not be read is absent, and a problem has been added. */
+/**
+ * Holds the parsed settings of a node or of one peer. A value that could not be parsed is absent, and an error has been
+ * recorded for it.
+ */
 final class SettingValues {
     static final String DEFAULT = "default";
 
@@ -22,7 +25,11 @@ final class SettingValues {
     private final Map<Setting<?>, Value> values = new LinkedHashMap<>();
     private final Set<Setting<?>> broken = new HashSet<>();
 
-    /** @param source the place of what is missing */
+    /**
+     * Creates an empty set of values.
+     *
+     * @param source the location to report for a setting that is missing
+     */
     SettingValues(String source, String displayPrefix, Problems problems) {
         this.source = source;
         this.displayPrefix = displayPrefix;
@@ -40,7 +47,7 @@ final class SettingValues {
                 problems.add(
                         source,
                         displayPrefix + setting.path(),
-                        "is missing: allowed is " + setting.format().allowed());
+                        "the setting is missing: expected " + setting.format().allowed());
             }
         });
     }
@@ -58,11 +65,11 @@ final class SettingValues {
             problems.add(
                     found.place(),
                     displayPrefix + setting.path(),
-                    "is '" + text + "': allowed is " + setting.format().allowed());
+                    "invalid value \"" + text + "\": expected " + setting.format().allowed());
         }
     }
 
-    /** Gives a setting that is not there its derived value. */
+    /** Sets a derived value for a setting that was not specified. */
     <T> void derive(Setting<T> setting, T content) {
         if (isMissing(setting)) {
             values.put(setting, new Value(content, DEFAULT));
@@ -74,11 +81,14 @@ final class SettingValues {
                 .map(value -> setting.format().type().cast(value.content()));
     }
 
-    /** Only after {@link Problems#throwIfAny}: the value is there. */
+    /**
+     * Returns the value of a setting that is known to have one. Call this method only after
+     * {@link Problems#throwIfAny}.
+     */
     <T> T get(Setting<T> setting) {
         return find(setting)
                 .orElseThrow(
-                        () -> new IllegalStateException(setting.path() + " has no value and no problem was added"));
+                        () -> new IllegalStateException("setting " + setting.path() + " has no value, but no error was recorded"));
     }
 
     boolean isWritten(Setting<?> setting) {
@@ -86,7 +96,7 @@ final class SettingValues {
         return value != null && !value.place().equals(DEFAULT);
     }
 
-    /** Nothing stands there, not even something that could not be read. */
+    /** Returns true if the setting was not specified at all. An invalid value does not count as missing. */
     boolean isMissing(Setting<?> setting) {
         return !values.containsKey(setting) && !broken.contains(setting);
     }
@@ -97,7 +107,7 @@ final class SettingValues {
         problems.add(place, displayPrefix + setting.path(), sentence);
     }
 
-    /** In the order of the list; what is not in force is left out. */
+    /** Returns the effective values of the given settings in the same order, omitting settings that have no value. */
     List<EffectiveValue> effective(List<Setting<?>> settings) {
         List<EffectiveValue> effective = new ArrayList<>();
         for (Setting<?> setting : settings) {
@@ -110,10 +120,11 @@ final class SettingValues {
     }
 
     /**
-     * The text of a setting and where it stands.
+     * The unparsed text of a setting and its location.
      *
-     * @param text null when what stands there is no text, and a problem says so
-     * @param place for messages: {@code /etc/quorate/quorate-agent.yaml:12}, {@code environment}, {@code default}
+     * @param text the text; null if the value is not a scalar, in which case an error has been recorded
+     * @param place the location for messages, such as {@code /etc/quorate/quorate-agent.yaml:12}, {@code environment}
+     *     or {@code default}
      */
     record Found(@Nullable String text, String place) {}
 }

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Settings that have to be the same on every node, or are best so: what one agent's file says is written into that of the next. */
+/**
+ * Defines the settings that must or should be the same on every node. They are copied from an existing agent's
+ * configuration to that of a joining node.
+ */
 public final class SharedSettings {
     private static final List<Setting<?>> ALL = List.of(
             Schema.LEASE_DURATION,
@@ -26,7 +29,10 @@ public final class SharedSettings {
 
     private SharedSettings() {}
 
-    /** By their paths, as one would write them; without those that have their default, and those of PostgreSQL where there is none. */
+    /**
+     * Returns the shared settings by path, formatted as in the file. Settings with their default value are omitted, and
+     * so are the PostgreSQL settings on a witness.
+     */
     public static Map<String, String> of(AgentConfig config) {
         ClusterSettings cluster = config.clusterSettings();
         Map<Setting<?>, Object> values = new LinkedHashMap<>();
@@ -54,7 +60,10 @@ public final class SharedSettings {
         return texts;
     }
 
-    /** A later release may have more of them, which this one would refuse. */
+    /**
+     * Returns true if this version knows the path as a shared setting. A later version may send additional ones, which
+     * this version would reject in its configuration file.
+     */
     static boolean isShared(String path) {
         return ALL.stream().anyMatch(setting -> setting.path().equals(path));
     }

@@ -15,7 +15,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What must be right on this machine before the agent starts; each failure is a sentence that says what to do. Changes nothing. */
+/**
+ * Checks the requirements that this machine must meet before the agent starts. Each failure message says how to fix the
+ * problem. The checks change nothing.
+ */
 public final class StartChecks {
     private static final Logger LOG = LoggerFactory.getLogger(StartChecks.class);
 
@@ -28,24 +31,22 @@ public final class StartChecks {
         this.machine = machine;
     }
 
-    /** Everything that stands in the way, empty when the agent may start. */
+    /** Returns a message for each failed check, or an empty list if the agent may start. */
     public static List<String> failures(AgentConfig config) {
         return new StartChecks(config, new ThisMachine()).run();
     }
 
     /**
-     * The same for a node whose file and secrets are still to be written.
+     * Runs the start checks for a node whose configuration file and secrets are still to be written.
      *
-     * @param file of the agent
+     * @param file the agent configuration file
      */
     public static List<String> failuresOfNewNode(AgentConfig config, Path file) {
         StartChecks checks = new StartChecks(config, new ThisMachine());
         if (config.postgres().isPresent() && checks.machine.processUid() == 0) {
-            // Whoever writes the files owns them.
+            // Files written by root would be owned by root.
             return List.of(
-                    "user: this is root, and PostgreSQL refuses to run as root: run this as the user that it runs as, usually"
-                            + " postgres, who needs " + file.toAbsolutePath().getParent() + " and "
-                            + config.directories().state().getParent() + " (install -d -o postgres -g postgres DIR)");
+                    "user: this command is running as root, but PostgreSQL cannot run as root. Run it as the PostgreSQL user (usually postgres), which needs write access to " + file.toAbsolutePath().getParent() + " and " + config.directories().state().getParent() + " (install -d -o postgres -g postgres DIR)");
         }
         checks.writable(
                 "--config",
@@ -90,8 +91,7 @@ public final class StartChecks {
 
     private void server(PostgresConfig postgres) {
         if (machine.processUid() == 0) {
-            failures.add("user: the agent runs as root, and PostgreSQL refuses to: start it as the user that owns "
-                    + postgres.data() + " (usually postgres)");
+            failures.add("user: the agent runs as root, but PostgreSQL cannot run as root. Start the agent as the user that owns " + postgres.data() + " (usually postgres)");
         }
         failures.addAll(new DataDirectoryChecks(postgres, machine).run());
         binaries(postgres);
@@ -107,20 +107,17 @@ public final class StartChecks {
     private void binaries(PostgresConfig postgres) {
         Optional<Path> directory = postgres.binaries();
         if (directory.isEmpty()) {
-            failures.add("postgres.binaries: PostgreSQL's programs (" + String.join(", ", PostgresBinaries.PROGRAMS)
-                    + ") are not in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin: " + howToInstall());
+            failures.add("postgres.binaries: could not find the PostgreSQL programs (" + String.join(", ", PostgresBinaries.PROGRAMS) + ") in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin: " + howToInstall());
             return;
         }
         List<String> missing = PostgresBinaries.missing(directory.get());
         if (!missing.isEmpty()) {
-            failures.add("postgres.binaries: " + directory.get() + " lacks " + String.join(", ", missing) + ": "
-                    + howToInstall() + ", or name the directory that has them");
+            failures.add("postgres.binaries: directory \"" + directory.get() + "\" does not contain " + String.join(", ", missing) + ": " + howToInstall() + ", or specify the directory that contains these programs");
         }
     }
 
     private static String howToInstall() {
-        return "install the server (Debian, Ubuntu: apt install postgresql; RPM: dnf install postgresql-server"
-                + " postgresql-contrib)";
+        return "install the PostgreSQL server (Debian, Ubuntu: apt install postgresql; RPM: dnf install postgresql-server postgresql-contrib)";
     }
 
     private void directories() {
@@ -130,7 +127,7 @@ public final class StartChecks {
         own.put(Schema.RAFT_DIRECTORY, directories.raft());
         own.put(Schema.LEASE_DIRECTORY, directories.lease());
         own.forEach((setting, path) -> writable(setting.path(), path));
-        // Only read: it may be mounted so that nobody writes there.
+        // The secrets directory does not have to be writable, because it may be mounted read-only.
         own.put(Schema.SECRETS_DIRECTORY, directories.secrets());
         List<DirectoryRules.Named> named = new ArrayList<>();
         own.forEach((setting, path) -> named.add(new DirectoryRules.Named(setting, path)));
@@ -149,8 +146,9 @@ public final class StartChecks {
     }
 
     /**
-     * A restarted agent takes over the server that it finds: its port is in use, and rightly so. Where a broken disk hides it, it may be there;
-     * the agent is needed for its vote, and to end that server.
+     * Returns true if this node's own server is listening on the configured port. A restarted agent takes over that
+     * server, so the port is expected to be in use. If a disk error prevents the check, the server is assumed to be
+     * running, because the agent must still start in order to vote and to kill that server.
      */
     private boolean isOwnServerListening(PostgresConfig postgres) {
         String port = Integer.toString(postgres.listen().port());
@@ -163,7 +161,7 @@ public final class StartChecks {
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("file", LockFile.in(postgres.data()))
-                    .log("whether a server runs here is not known, its port is not checked: " + e);
+                    .log("could not determine whether PostgreSQL is running, so its port is not checked: " + e);
             return true;
         }
     }

@@ -11,9 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** The machine that the agent runs on. Stateless. */
+/** Implements {@link Machine} for the machine on which the agent runs. This class is stateless. */
 final class ThisMachine implements Machine {
-    /** Of the ports; those below may be forbidden to this user. */
+    /** The first unprivileged port. This user may not be allowed to listen on lower ports. */
     private static final int FIRST_FOR_EVERYBODY = 1024;
 
     private static final Path SELF = Path.of("/proc/self");
@@ -23,7 +23,7 @@ final class ThisMachine implements Machine {
         try {
             return ownerOf(SELF);
         } catch (IOException e) {
-            throw new UncheckedIOException("asking " + SELF + " for the user of this process", e);
+            throw new UncheckedIOException("could not determine the user of this process from " + SELF, e);
         }
     }
 
@@ -41,7 +41,7 @@ final class ThisMachine implements Machine {
     public Optional<String> whyNotListenable(Address address) {
         InetSocketAddress socketAddress = address.toSocketAddress();
         if (socketAddress.isUnresolved()) {
-            return Optional.of("the host " + address.host() + " is not known");
+            return Optional.of("could not resolve host name \"" + address.host() + "\"");
         }
         try {
             listen(socketAddress);
@@ -49,7 +49,7 @@ final class ThisMachine implements Machine {
         } catch (BindException e) {
             return Optional.of(explain(e, socketAddress, address.host()));
         } catch (IOException e) {
-            return Optional.of("listening there failed: " + e.getMessage());
+            return Optional.of("bind failed: " + e.getMessage());
         }
     }
 
@@ -60,18 +60,21 @@ final class ThisMachine implements Machine {
         }
     }
 
-    /** The reason is told in the system's language, so another port is tried: with that only the address can be wrong. */
+    /**
+     * Determines why binding failed. The exception's message is localized, so this method binds to a free port on the
+     * same address: if that fails too, the address is wrong.
+     */
     private static String explain(BindException reason, InetSocketAddress address, String host) {
         try {
             listen(new InetSocketAddress(address.getAddress(), 0));
         } catch (BindException wrongAddress) {
-            return "this machine has no address " + host;
+            return host + " is not an address of this machine";
         } catch (IOException e) {
-            return "listening there failed: " + e.getMessage();
+            return "bind failed: " + e.getMessage();
         }
         return address.getPort() < FIRST_FOR_EVERYBODY
-                ? "listening there failed: " + reason.getMessage()
-                : "port " + address.getPort() + " is in use by another process (ss -ltnp shows which)";
+                ? "bind failed: " + reason.getMessage()
+                : "port " + address.getPort() + " is in use by another process (run 'ss -ltnp' to see which)";
     }
 
     @Override
@@ -84,7 +87,7 @@ final class ThisMachine implements Machine {
         try {
             return LastServer.in(leaseDirectory, BootId.read()).isRunning();
         } catch (UncheckedIOException notReadable) {
-            // Other checks say what is wrong with the directory, or with the user.
+            // Other checks report what is wrong with the directory or the user.
             return false;
         }
     }

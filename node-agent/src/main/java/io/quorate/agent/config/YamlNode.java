@@ -3,15 +3,22 @@ package io.quorate.agent.config;
 import java.util.List;
 import java.util.Map;
 
-/** A piece of a YAML document with the line that it starts at, from 1. Scalars stay text: each setting knows how to read its own. */
+/**
+ * A node of a YAML document, with the number of the line on which it starts, counted from 1. Scalars are kept as text,
+ * because each setting parses its own value.
+ */
 sealed interface YamlNode {
 
     int line();
 
-    /** What it is, for messages: {@code 'text'}, {@code a list}. */
+    /** Returns a description of the node for error messages, such as {@code 'text'} or {@code a list}. */
     String description();
 
-    /** @param entries in the order of the document */
+    /**
+     * A YAML mapping.
+     *
+     * @param entries the entries in document order
+     */
     record Section(int line, Map<String, YamlNode> entries) implements YamlNode {
         @Override
         public String description() {
@@ -37,7 +44,7 @@ sealed interface YamlNode {
     record Empty(int line) implements YamlNode {
         @Override
         public String description() {
-            return "nothing";
+            return "empty";
         }
     }
 }

@@ -14,20 +14,27 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Reads one YAML document into nodes that know their lines. Jackson's own tree would lose the lines and stop at the first
- * duplicate key.
+ * Parses one YAML document into nodes that record their line numbers. Jackson's own tree model would lose the line
+ * numbers and stop at the first duplicate key.
  */
 final class YamlReader {
     private final String source;
     private final Problems problems;
 
-    /** @param source what the text is called in messages: a file, a variable */
+    /**
+     * Creates a reader that records errors in {@code problems}.
+     *
+     * @param source the name of the input in messages, such as a file or an environment variable
+     */
     YamlReader(String source, Problems problems) {
         this.source = source;
         this.problems = problems;
     }
 
-    /** The document; empty when it could not be read (a problem was added) or has no content. */
+    /**
+     * Parses the document. Returns empty if it has no content, or if it is invalid, in which case an error has been
+     * recorded.
+     */
     Optional<YamlNode> read(String text) {
         try (YAMLParser parser = new YAMLFactory().createParser(text)) {
             if (parser.nextToken() == null) {
@@ -35,14 +42,14 @@ final class YamlReader {
             }
             YamlNode root = node(parser);
             if (parser.nextToken() != null) {
-                problems.add(source + ":" + line(parser), "", "a second document begins here: allowed is one");
+                problems.add(source + ":" + line(parser), "", "a second YAML document starts here: expected only one");
             }
             return Optional.of(root);
         } catch (JsonProcessingException e) {
-            problems.add(source, "", "not YAML: " + firstLines(e.getOriginalMessage()));
+            problems.add(source, "", "invalid YAML: " + firstLines(e.getOriginalMessage()));
             return Optional.empty();
         } catch (IOException e) {
-            throw new UncheckedIOException("reading from a string", e);
+            throw new UncheckedIOException("could not read YAML from a string", e);
         }
     }
 
@@ -50,7 +57,7 @@ final class YamlReader {
         int line = line(parser);
         if (parser.isCurrentAlias()) {
             problems.add(
-                    source + ":" + line, "", "aliases (*" + parser.getText() + ") are not read: write the value out");
+                    source + ":" + line, "", "YAML aliases (*" + parser.getText() + ") are not supported: specify the value directly");
             return new YamlNode.Empty(line);
         }
         return switch (parser.currentToken()) {
@@ -73,7 +80,7 @@ final class YamlReader {
                 problems.add(
                         source + ":" + keyLine,
                         key,
-                        "stands twice, first at line " + earlier.line() + ": allowed is once");
+                        "duplicate key, first specified at line " + earlier.line());
             }
         }
         return new YamlNode.Section(line, entries);
@@ -91,7 +98,10 @@ final class YamlReader {
         return parser.currentTokenLocation().getLineNr();
     }
 
-    /** What the parser says names its own place, nearer than where Jackson had got to. */
+    /**
+     * Returns the first lines of the parser's message. They contain the position of the error, which is more accurate
+     * than Jackson's current position.
+     */
     private static String firstLines(String message) {
         return message.lines()
                 .map(String::strip)

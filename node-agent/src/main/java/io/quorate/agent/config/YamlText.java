@@ -6,7 +6,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The text of a configuration file: UTF-8, but for comments, which may be what any editor has made of them. */
+/**
+ * Reads the text of a configuration file. The file must be UTF-8, except for comments, which may be in any encoding.
+ */
 public final class YamlText {
     private static final Pattern COMMENT = Pattern.compile("(?s)(^|\\s)#.*");
     private static final String NO_BREAK_SPACE = "\u00A0";
@@ -18,8 +20,10 @@ public final class YamlText {
     }
 
     /**
-     * @param raw what stands in the file, as {@link RawText} says
-     * @throws ConfigException naming the first line that would be misread, for a reason that nobody sees
+     * Validates the encoding and returns the decoded text.
+     *
+     * @param raw the content of the file, as read by {@link RawText}
+     * @throws ConfigException with the first line that contains invalid or invisible characters and would be misread
      */
     public static String of(Path file, String raw) throws ConfigException {
         int number = 0;
@@ -27,10 +31,10 @@ public final class YamlText {
             number++;
             String content = COMMENT.matcher(line).replaceFirst("");
             if (!RawText.isUtf8(content) || content.indexOf('\0') >= 0) {
-                throw problem(file, number, "is not text in UTF-8: save the file so");
+                throw problem(file, number, "the line is not valid UTF-8 text: save the file as UTF-8");
             }
             if (RawText.readable(content).contains(NO_BREAK_SPACE)) {
-                throw problem(file, number, "has a no-break space (U+00A0), which is no blank here: type it anew");
+                throw problem(file, number, "the line contains a no-break space (U+00A0), which YAML does not treat as white space: replace it with a normal space");
             }
         }
         return RawText.readable(raw);

@@ -1,9 +1,11 @@
 /**
- * One YAML file per agent, environment overrides, and what must be right on this machine before anything is started.
+ * Reads the agent configuration from a YAML file and environment variables, and checks the machine before anything is
+ * started.
  *
- * <p>Everything is parsed once into records that refuse unsafe combinations; whatever a person got wrong is told in one go, with
- * the key, the value found and what is allowed. No defaults live elsewhere. A new setting is a line in {@code Schema}, a paragraph
- * in the example file and a component of a record. Start reading at {@link io.quorate.agent.config.ConfigFile}.
+ * <p>The configuration is parsed once into records that reject unsafe combinations. All errors are reported together,
+ * each with the key, the actual value and the expected value. All defaults are defined in this package. A new setting
+ * needs a line in {@code Schema}, a paragraph in the example file and a record component. Start reading at
+ * {@link io.quorate.agent.config.ConfigFile}.
  */
 @NullMarked
 package io.quorate.agent.config;

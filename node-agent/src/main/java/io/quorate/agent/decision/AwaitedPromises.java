@@ -13,12 +13,17 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** For whose promise the coordinator still waits in a vacancy, before it chooses among those that there are. */
+/**
+ * Determines the nodes whose promises the coordinator still waits for in an election, before it chooses among the
+ * promises that it has.
+ */
 final class AwaitedPromises {
-    /** How long a choice waits for a node that speaks and has not reported its position. */
+    /**
+     * How long an election waits for a node that is sending status reports but has not yet reported its WAL position.
+     */
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(5);
 
-    /** How long a new coordinator waits for nodes that it never heard of. */
+    /** How long a new coordinator waits for nodes from which it has never received a status. */
     private static final Duration INTRODUCTION = Duration.ofSeconds(3);
 
     private AwaitedPromises() {}
@@ -42,8 +47,9 @@ final class AwaitedPromises {
     }
 
     /**
-     * Whoever replays late on purpose is not chosen, and may not know for long how much it has; the last holder is, and may have what nobody else
-     * has.
+     * Returns true if the node can be expected to make a promise. A standby with delayed replay is not awaited, because
+     * it cannot be elected and may not know its WAL position for a long time. The last lease holder is awaited even
+     * then, because it can be elected and may have WAL that no other node has.
      */
     private static boolean couldReport(CoordinatorView view, NodeStatus status) {
         boolean isLate = status.replayDelay().isPresent() && !Eligibility.wasLastHolder(view.cluster(), status.node());
@@ -53,9 +59,11 @@ final class AwaitedPromises {
     }
 
     /**
-     * A holder whose server died released at once so that a standby takes over; waiting for its recovery would undo that. One that let its
-     * lease expire and still speaks (its disk hangs, or it hears nobody) promises nothing before its server is in recovery; with async it
-     * may have what nobody else has, and is waited for.
+     * Returns true if the node is the failed lease holder and the election should not wait for it. A holder whose
+     * server crashed released the lease immediately so that a standby can take over, and waiting for its crash recovery
+     * would defeat that. A holder that let its lease expire but still reports (because its disk hangs or it receives no
+     * messages) cannot promise until its server is in recovery. With async durability that holder is still awaited,
+     * because it may have WAL that no other node has.
      */
     private static boolean isTheOneThatWasLost(CoordinatorView view, NodeStatus status) {
         return view.state()

@@ -19,14 +19,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Who could be the next primary, in which order, and why each other member could not: the one answer that the coordinator's choice,
- * estimates and operators' questions share. It rests on promises where nobody holds the lease, and else on those that the nodes would
- * make ({@link PromiseSource}); all the rest is the same.
+ * Ranks the members that could become the next primary, and records why each other member could not. The coordinator's
+ * election, its predictions and the answers to operators all use this one evaluation. If no node holds the lease, it is
+ * based on the actual promises; otherwise it is based on the promises that the nodes would make
+ * ({@link PromiseSource}).
  *
- * @param state without a lease
- * @param candidates those that may be chosen, the best first: the most advanced WAL, then those that have replayed it, priority, and the name
- * @param promises all of them, by candidates or not
- * @param obstacles of every data member that is no candidate, at least one each
+ * @param state the cluster state without a lease
+ * @param candidates the promises of the nodes that can be elected, best first: ordered by most advanced WAL, then by
+ *     having replayed that WAL, then by priority, then by name
+ * @param promises all promises, including those of nodes that are not candidates
+ * @param obstacles at least one reason for every data member that is not a candidate
  * @param introduction see {@link PromiseSource#introduction}
  */
 public record Candidacy(
@@ -41,19 +43,28 @@ public record Candidacy(
         obstacles = Collections.unmodifiableMap(new TreeMap<>(obstacles));
     }
 
-    /** For the present vacancy; while somebody holds the lease, as if that one were lost now. */
+    /**
+     * Evaluates the current election. If a node holds the lease, evaluates the election that would follow if that node
+     * failed now.
+     */
     public static Candidacy of(ClusterView view) {
         return of(
                 vacancy(view),
                 view.state().lease().isEmpty() ? new GivenPromises(view.state()) : new ForeseenPromises(view));
     }
 
-    /** By what has been promised in the present doubt; its holder has no say. */
+    /**
+     * Evaluates an eager failover, using the promises made during the current suspicion. The suspected lease holder is
+     * excluded.
+     */
     static Candidacy inDoubt(ClusterView view) {
         return of(vacancy(view), new GivenPromises(view.state()));
     }
 
-    /** The cluster without a lease: as it is, or as it would be if the holder were lost now. */
+    /**
+     * Returns a view of the cluster without a lease: the actual view if no node holds the lease, or else the view that
+     * would result if the holder failed now.
+     */
     public static ClusterView vacancy(ClusterView view) {
         return view.state().lease().isEmpty() ? view : ForeseenPromises.vacancy(view);
     }
@@ -92,14 +103,20 @@ public record Candidacy(
                 .thenComparing(Promise::node);
     }
 
-    /** Nobody could write before it has. */
+    /**
+     * Returns true if the node has a large amount of WAL left to replay. If it were elected, clients could not write
+     * until the replay had finished.
+     */
     private static boolean hasMuchToReplay(ClusterView vacant, NodeId node) {
         return vacant.fresh(node)
                 .filter(status -> status.bytesToReplay() > StandbySelection.CLOSE_BYTES)
                 .isPresent();
     }
 
-    /** An operator wants it to be chosen never, or to leave: it is taken where nobody else can be. */
+    /**
+     * Returns true if the node has priority 0 or is entering maintenance mode. Such a node is elected only if no other
+     * node can be.
+     */
     public boolean isLastResort(NodeId node) {
         return priority(state, node) == 0;
     }
@@ -109,12 +126,15 @@ public record Candidacy(
         return member == null || member.isMaintenanceAsked() ? 0 : member.priority();
     }
 
-    /** Who gets the lease; else why nobody does. Whom an operator named goes before all others, whatever it lacks. */
+    /**
+     * Returns the node that gets the lease, or the reason why none does. A node that an operator chose takes precedence
+     * over all others, even if it lacks WAL.
+     */
     public Choice choice() {
         return named().map(this::named).orElseGet(this::best);
     }
 
-    /** The failover that is under way. */
+    /** Returns the pending manual failover, if there is one. */
     public Optional<Switchover> named() {
         return state.switchover().filter(pending -> pending.kind() == Switchover.Kind.FAILOVER);
     }
@@ -127,9 +147,8 @@ public record Candidacy(
         Optional<Promise> promise = promise(to);
         if (obstacle.isPresent() || promise.isEmpty()) {
             return Choice.nobody(Obstacle.firm(
-                    "the operator named " + to + ", which "
-                            + obstacle.map(Obstacle::what).orElse("is no candidate"),
-                    obstacle.map(Obstacle::sentence).orElse(to + " is no candidate")));
+                    "the operator requested a failover to " + to + ", which " + obstacle.map(Obstacle::what).orElse("is not a candidate"),
+                    obstacle.map(Obstacle::sentence).orElse(to + " is not a candidate")));
         }
         Optional<NodeId> last = state.vacancy()
                 .map(Vacancy::lastHolder)
@@ -138,14 +157,13 @@ public record Candidacy(
                         && promise(holder).isEmpty());
         return last.map(
                         holder -> Choice.nobody(
-                                holder
-                                        + " held the lease when the quorum was lost: it has to promise first, or be counted as lost, too"))
+                                holder + " held the lease when the quorum was lost: that node must make a promise first, or be declared lost as well"))
                 .orElseGet(() -> new Choice(promise, Optional.empty()));
     }
 
     private Choice best() {
         if (candidates.isEmpty()) {
-            return Choice.nobody("no node can be chosen: " + reasons());
+            return Choice.nobody("no node can be elected: " + reasons());
         }
         Optional<Obstacle> first = Optional.empty();
         for (Promise candidate : candidates) {
@@ -158,7 +176,10 @@ public record Candidacy(
         return new Choice(Optional.empty(), first);
     }
 
-    /** Why the choice of this candidate might give up more than it may; empty when it does not. */
+    /**
+     * Returns the reason why electing this candidate could lose more data than is allowed, or empty if the election is
+     * safe.
+     */
     public Optional<Obstacle> lossOf(Promise candidate) {
         return new LossLimit(this, candidate).check();
     }
@@ -167,7 +188,10 @@ public record Candidacy(
         return promises.stream().filter(each -> each.node().equals(node)).findFirst();
     }
 
-    /** Those of nodes that this candidate is not behind: a grant to it can rest on them. */
+    /**
+     * Returns the promises of the nodes that are not ahead of this candidate. A grant to the candidate can use them as
+     * evidence.
+     */
     List<Promise> promisesFor(Promise candidate) {
         WalHistory history = state.walHistory();
         return promises.stream()
@@ -175,7 +199,7 @@ public record Candidacy(
                 .toList();
     }
 
-    /** Why each data member that is no candidate is none, in one line. */
+    /** Returns one line that gives the main reason why each remaining data member is not a candidate. */
     String reasons() {
         return obstacles.entrySet().stream()
                 .map(refusal ->
@@ -183,7 +207,11 @@ public record Candidacy(
                 .collect(Collectors.joining("; "));
     }
 
-    /** @param obstacle why nobody is chosen; empty when somebody is */
+    /**
+     * The result of an election.
+     *
+     * @param obstacle the reason why no node is elected; empty if a node is elected
+     */
     public record Choice(Optional<Promise> chosen, Optional<Obstacle> obstacle) {
         private static Choice nobody(String why) {
             return nobody(Obstacle.firm(why, why));

@@ -3,12 +3,12 @@ package io.quorate.agent.decision;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.NodeId;
 
-/** What the coordinator may do. */
+/** An action that the coordinator can take. */
 public sealed interface ClusterAction {
 
     <R> R accept(Handler<R> handler);
 
-    /** Nothing, for a reason that people want to know. */
+    /** Takes no action, for a reason that is reported to operators. */
     record Wait(String reason) implements ClusterAction {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -16,7 +16,7 @@ public sealed interface ClusterAction {
         }
     }
 
-    /** Propose a command; its guard decides. */
+    /** Proposes a command. The state machine checks its preconditions. */
     record Propose(ClusterCommand command) implements ClusterAction {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -24,7 +24,7 @@ public sealed interface ClusterAction {
         }
     }
 
-    /** Hand Raft leadership to another voter. */
+    /** Transfers Raft leadership to another voter. */
     record TransferLeadership(NodeId to) implements ClusterAction {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -32,7 +32,7 @@ public sealed interface ClusterAction {
         }
     }
 
-    /** One method for each case. */
+    /** A visitor with one method for each action. */
     interface Handler<R> {
         R await(Wait action);
 

@@ -1,4 +1,6 @@
 package io.quorate.agent.decision;
 
-/** What the coordinator's book says: the rule that won, what it says, and the action. */
+/**
+ * The result of evaluating the coordinator's rule table: the ID and description of the matching rule, and its action.
+ */
 public record ClusterDecision(String ruleId, String sentence, ClusterAction action) {}

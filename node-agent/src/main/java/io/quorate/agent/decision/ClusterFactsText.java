@@ -16,40 +16,38 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** What the coordinator proposes, and on which facts, in words for people. Pure. */
+/**
+ * Describes the coordinator's commands, and the facts behind them, for the event log. This class has no side effects.
+ */
 public final class ClusterFactsText {
     private ClusterFactsText() {}
 
-    /** One sentence for a command of the coordinator's book. */
+    /** Returns a one-sentence description of a command that a coordinator rule has proposed. */
     public static String words(ClusterState state, ClusterCommand command) {
         if (command instanceof GrantLease grant) {
-            return "grants the lease of epoch " + grant.epoch() + " to " + grant.holder() + ": " + grant.reason();
+            return "granted the lease of epoch " + grant.epoch() + " to " + grant.holder() + ": " + grant.reason();
         }
         if (command instanceof ExpireLease expiry) {
-            return "ends the lease of epoch " + expiry.epoch()
-                    + state.lease()
-                            .map(lease -> ", which " + lease.holder() + " held")
-                            .orElse("");
+            return "expired the lease of epoch " + expiry.epoch() + state.lease().map(lease -> ", held by " + lease.holder()).orElse("");
         }
         if (command instanceof DoubtLease doubt) {
-            return "doubts the lease of epoch " + doubt.epoch()
-                    + state.lease()
-                            .map(lease -> ", which " + lease.holder() + " holds")
-                            .orElse("");
+            return "started an eager failover election: suspecting a failure of the primary of epoch " + doubt.epoch() + state.lease().map(lease -> ", node " + lease.holder()).orElse("");
         }
         if (command instanceof UseEagerFailover) {
-            return "switches eager failover on";
+            return "enabled eager failover";
         }
         if (command instanceof EndSwitchover end) {
-            return "calls off switchover " + end.id() + ": it " + end.detail();
+            return "cancelled switchover " + end.id() + " because it " + end.detail();
         }
         return command instanceof FoundCluster founding
-                ? "founds the cluster " + founding.cluster() + " of "
-                        + founding.members().size() + " nodes"
+                ? "created cluster " + founding.cluster() + " with " + founding.members().size() + " nodes"
                 : command.toString();
     }
 
-    /** Who named the node that a grant goes to; empty where nobody did. */
+    /**
+     * Returns the operator who requested the switchover or failover to the grantee, or an empty string if the grant is
+     * automatic.
+     */
     public static String requestedBy(ClusterState state, ClusterCommand command) {
         return command instanceof GrantLease grant
                 ? state.switchover()
@@ -59,7 +57,10 @@ public final class ClusterFactsText {
                 : "";
     }
 
-    /** Of the lease while somebody holds it, else what speaks for and against each data node. */
+    /**
+     * Returns the facts behind a decision. While a node holds the lease they describe the lease; otherwise they
+     * describe each data node's standing in the election.
+     */
     public static List<String> facts(CoordinatorView view) {
         if (view.state().lease().isEmpty()) {
             return election(view);
@@ -73,9 +74,7 @@ public final class ClusterFactsText {
     }
 
     private static String lease(CoordinatorView view, Lease lease) {
-        return "no renewal of " + lease.holder() + " was applied for "
-                + view.leaseSilence().toMillis() + " ms; the lease lasts "
-                + lease.duration().toMillis() + " ms";
+        return "no lease renewal from " + lease.holder() + " was applied for " + view.leaseSilence().toMillis() + " ms; the lease duration is " + lease.duration().toMillis() + " ms";
     }
 
     private static List<String> election(CoordinatorView view) {
@@ -83,19 +82,14 @@ public final class ClusterFactsText {
         List<String> facts = new ArrayList<>();
         candidacy.candidates().forEach(candidate -> {
             Member member = Objects.requireNonNull(view.state().members().get(candidate.node()));
-            facts.add(candidate.node() + " promised, with WAL up to " + candidate.position() + " and priority "
-                    + member.priority());
+            facts.add(candidate.node() + " made a promise, with WAL up to " + candidate.position() + " and priority " + member.priority());
         });
         candidacy
                 .obstacles()
                 .forEach((node, all) -> facts.add(node + " " + all.get(0).what()));
         view.state()
                 .sync()
-                .ifPresent(sync -> facts.add("every acknowledged write is on " + sync.holder()
-                        + (sync.isAlone()
-                                ? " alone"
-                                : ", and on one of any " + sync.promises() + " of "
-                                        + sync.members().keySet())));
+                .ifPresent(sync -> facts.add("every acknowledged write is on " + sync.holder() + (sync.isAlone() ? ", but not necessarily on any standby" : ", and on at least one of any " + sync.promises() + " of " + sync.members().keySet())));
         return facts;
     }
 }

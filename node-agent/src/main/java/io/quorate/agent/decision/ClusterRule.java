@@ -4,5 +4,5 @@ import io.quorate.agent.observation.CoordinatorView;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** One rule of the coordinator's book: an action when it holds, empty when it does not. */
+/** One rule of the coordinator's rule table. It returns an action if its condition matches, and empty otherwise. */
 public record ClusterRule(String id, String sentence, Function<CoordinatorView, Optional<ClusterAction>> judge) {}

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The coordinator's book about the cluster: the first rule that yields an action wins. Whatever it proposes is a fact with a guard:
- * a coordinator that is wrong, late or no longer one is refused by the log.
+ * The coordinator's rule table for the cluster. The first rule that returns an action wins. Every proposed command
+ * carries preconditions, so the Raft log rejects the commands of a coordinator that is mistaken, late or no longer the
+ * leader.
  */
 public final class ClusterRules {
     /** A pending switchover is cancelled when the lease holder has reported no progress for this long. */
@@ -29,68 +30,68 @@ public final class ClusterRules {
     private static final List<ClusterRule> BOOK = List.of(
             new ClusterRule(
                     "C01",
-                    "the cluster is paused or resuming: decide nothing",
+                    "the cluster is paused or resuming: take no action",
                     view -> view.state().pause().holdsDecisions()
                             ? Optional.of(new Wait("the cluster is paused"))
                             : Optional.empty()),
             new ClusterRule(
                     "C11",
-                    "the cluster is being released, or was: decide nothing",
+                    "the cluster is being detached or has been detached: take no action",
                     view -> view.state().release().map(release -> new Wait(release.words()))),
             new ClusterRule(
                     "C02",
-                    "a grant was not taken up within the longest election: expire it",
+                    "a newly granted lease was not renewed within the maximum Raft election time: expire the lease",
                     ClusterRules::expireUnused),
-            new ClusterRule("C03", "no renewal was applied for the lease's duration: expire it", ClusterRules::expire),
+            new ClusterRule("C03", "the lease was not renewed within the lease duration: expire the lease", ClusterRules::expire),
             new ClusterRule(
                     "C04",
-                    "a switchover has made no progress for too long: cancel it",
+                    "a switchover has made no progress for too long: cancel the switchover",
                     ClusterRules::callOffSwitchover),
             new ClusterRule(
                     "C12",
-                    "the cluster is founded with eager failover: record that before the first grant",
+                    "the new cluster is configured for eager failover: enable it before the first lease grant",
                     Doubts::switchOn),
             new ClusterRule(
                     "C05",
-                    "there is no first primary yet: choose it, once every data member has said what it holds",
+                    "the cluster has no first primary yet: choose one when every data member has reported whether it has data",
                     view -> FirstPrimary.choose(view.cluster())),
             new ClusterRule(
                     "C06",
-                    "an operator named the next primary: grant to it, whatever it lacks",
+                    "an operator requested a failover: grant the lease to the chosen node, even if it lacks WAL",
                     Grants::toOperatorsChoice),
             new ClusterRule(
                     "C07",
-                    "the last holder handed over to a standby that holds everything: grant to it",
+                    "the previous primary handed over to a standby that has all its WAL: grant the lease to that standby",
                     Grants::toSuccessor),
-            new ClusterRule("C08", "promises are still to come: wait for them, within a bound", Grants::awaitPositions),
+            new ClusterRule("C08", "some nodes have not made their election promise yet: wait for a limited time", Grants::awaitPositions),
             new ClusterRule(
                     "C09",
-                    "nobody holds the lease: grant to the candidate with the most advanced WAL, then by priority",
+                    "no node holds the lease: grant it to the candidate with the most advanced WAL, using priority to break ties",
                     Grants::toMostAdvanced),
             new ClusterRule(
-                    "C13", "the holder is silent, and enough standbys miss it too: doubt its lease", Doubts::doubt),
+                    "C13", "the lease holder is not renewing, and enough standbys cannot reach it either: suspect a failure and start an election", Doubts::doubt),
             new ClusterRule(
                     "C14",
-                    "the lease is doubted: grant the next one as soon as the promises are enough",
+                    "the lease holder is suspected of having failed: grant the next lease as soon as there are enough promises",
                     Doubts::grant),
-            new ClusterRule("C15", "eager failover is off, and would doubt the lease now: note that", Doubts::note),
+            new ClusterRule("C15", "eager failover is disabled, but would start an election now: record this", Doubts::note),
             new ClusterRule(
                     "C10",
                     "the coordinator runs on the node of an established primary, and the others are a majority: hand Raft leadership to another voter",
                     ClusterRules::moveLeadership),
             new ClusterRule(
                     "C99",
-                    "nothing needs to be decided",
-                    view -> Optional.of(new Wait("nothing needs to be decided"))));
+                    "no action is needed",
+                    view -> Optional.of(new Wait("no action is needed"))));
 
     private ClusterRules() {}
 
-    /** The rules in their order. */
+    /** Returns the rules in evaluation order. */
     public static List<ClusterRule> rules() {
         return BOOK;
     }
 
-    /** What to do now. The cluster has to be founded. */
+    /** Returns the decision of the first matching rule. The cluster must have been created. */
     public static ClusterDecision decide(CoordinatorView view) {
         for (ClusterRule rule : BOOK) {
             Optional<ClusterAction> action = rule.judge().apply(view);
@@ -98,7 +99,7 @@ public final class ClusterRules {
                 return new ClusterDecision(rule.id(), rule.sentence(), action.get());
             }
         }
-        throw new IllegalStateException("the coordinator's book has no last rule: " + view);
+        throw new IllegalStateException("no coordinator rule matched: " + view);
     }
 
     private static Optional<ClusterAction> expireUnused(CoordinatorView view) {
@@ -128,7 +129,11 @@ public final class ClusterRules {
                         pending.id(), false, "made no progress for " + LONGEST_SWITCHOVER.toSeconds() + " s")));
     }
 
-    /** Nothing is applied while leadership moves, and a primary whom clients wait for has renewals and records to be applied first. */
+    /**
+     * Moves Raft leadership away from the primary's node once the epoch is established. It waits until then because no
+     * command is applied during a transfer, and a new primary needs its renewals and records applied before it can
+     * accept clients.
+     */
     private static Optional<ClusterAction> moveLeadership(CoordinatorView view) {
         boolean isOnPrimary = view.state()
                 .established()
@@ -144,14 +149,14 @@ public final class ClusterRules {
                 .filter(member -> !member.id().equals(view.self()))
                 .filter(member -> view.cluster().isReachable(member.id()))
                 .toList();
-        // The move spares an election when this node is lost. Where the others could hold none, it would only put the
-        // lease at risk.
+        // The transfer avoids a Raft election when this node fails. If the other voters could not form a majority, it
+        // would only put the lease at risk.
         if (2 * others.size() <= view.state().members().size()) {
             return Optional.empty();
         }
         return others.stream()
                 .min(Comparator.comparing((Member member) -> member.kind() != MemberKind.WITNESS)
-                        // One that has only just come back is still busy with that.
+                        // Prefer a streaming standby, because a node that has just returned is still busy catching up.
                         .thenComparing(member -> !view.cluster().streamsFromPrimary(member.id()))
                         .thenComparing(Member::id))
                 .map(member -> new TransferLeadership(member.id()));

@@ -10,10 +10,12 @@ import io.quorate.consensus.model.Durability;
 import java.util.Optional;
 
 /**
- * Decides when a crashed primary is restarted in place although a standby could take over, and when that attempt is given up.
+ * Decides when a crashed primary is restarted in place although a standby could take over, and when that attempt is
+ * abandoned.
  *
- * <p>After a failover the old primary usually needs a rewind, and is not a usable copy of the data until that has finished. A crash that a query
- * causes also recurs on the next primary, so a failover for each crash would take one standby after the other out of service.
+ * <p>After a failover, the old primary usually needs a rewind and is not a usable copy of the data until the rewind has
+ * finished. A crash that a query causes also recurs on the next primary, so a failover for each crash would take one
+ * standby after another out of service.
  */
 public final class CrashRules {
     static final NodeRule RESTART_BY_PREFERENCE = restart(
@@ -25,7 +27,10 @@ public final class CrashRules {
     static final NodeRule RESTART_AFTER_FAILOVER = restart(
             "N72", "the last failover was less than primary_crash.min_failover_interval ago", Fact.RECENT_FAILOVER);
 
-    /** Precedes the renewal, so that the lease expires if the start cannot be interrupted, for example on a disk that hangs. */
+    /**
+     * This rule comes before the renewal rule, so that the lease expires if the start cannot be interrupted, for
+     * example on a hanging disk.
+     */
     static final NodeRule RESTART_TIMED_OUT = new NodeRule(
             "N73",
             "the restart in place has exceeded primary_crash.restart_timeout and a standby can take over: kill PostgreSQL and fail over",
@@ -46,7 +51,7 @@ public final class CrashRules {
                 NodeAction.START_FENCED);
     }
 
-    /** Returns whether a restart in place takes precedence over the failover of rule N15. */
+    /** Returns true if a restart in place takes precedence over the failover of rule N15. */
     static boolean restartsInPlace(NodeFacts facts) {
         return facts.standing() == Standing.MINE_SAFE
                 && facts.server() == Server.DOWN
@@ -56,21 +61,22 @@ public final class CrashRules {
 
     private static boolean isRestartUnfinished(NodeFacts facts) {
         return switch (facts.server()) {
-            // The agent reports the state from before an operation until that operation has finished.
+            // While an operation is running, the agent still reports the server state from before that operation.
             case DOWN -> facts.isOperating();
             case STARTING, SILENT, HUNG, DISPLACED, STANDBY, SLOW_STANDBY -> true;
-            // An operation fails on such a server within seconds, and the lease is not renewed for it afterwards.
+            // An operation on a server that refuses connections fails within seconds, and the lease is not renewed
+            // afterwards.
             case REFUSING -> false;
             case NO_DATA, UNFINISHED, FOREIGN, REFUSING_PRIMARY, STALLED, PRIMARY, SLOW_PRIMARY -> false;
         };
     }
 
-    /** Returns the crash history of the view, updated with the decision that was made for that view. */
+    /** Returns the view's crash history, updated with the action that was decided for that view. */
     public static CrashHistory record(NodeView view, NodeFacts facts, NodeAction action) {
         CrashHistory before = view.memory().crashes().in(view.state().lastEpoch());
         CrashHistory history =
                 facts.isPrimary() ? before.runningAsPrimary(view.server().admitsClients()) : before;
-        // Backends that outlive their postmaster are killed, too, but the postmaster has crashed before that.
+        // Killing orphaned backends does not count as a kill, because their postmaster had already crashed.
         boolean isKill =
                 action == NodeAction.END_AT_ONCE && view.memory().orphaned().isEmpty();
         if (isKill || facts.standing() == Standing.MINE_PASSED) {
@@ -105,7 +111,10 @@ public final class CrashRules {
                 && FactReadings.canHandOver(view);
     }
 
-    /** Returns the configured action if the server has crashed, there is time left to restart it, and no operator has asked for another primary. */
+    /**
+     * Returns the configured crash action if the server has crashed, there is time left to restart it, and no operator
+     * has requested another primary.
+     */
     private static Optional<Action> actionAfterCrash(NodeView view) {
         CrashHistory history = view.memory().crashes();
         boolean mayRestart = view.server().process() == ServerProcess.DOWN
@@ -115,7 +124,10 @@ public final class CrashRules {
         return mayRestart ? Optional.of(history.policy().action()) : Optional.empty();
     }
 
-    /** Returns false while crash recovery advances, and while no standby can take over. */
+    /**
+     * Returns true if the restart in place has timed out. Returns false while crash recovery is making progress, and
+     * while no standby can take over.
+     */
     static boolean isRestartOverdue(NodeView view) {
         CrashHistory history = view.memory().crashes();
         boolean hasCrashedAgain = view.server().process() == ServerProcess.DOWN

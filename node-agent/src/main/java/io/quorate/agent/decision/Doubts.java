@@ -24,14 +24,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The coordinator's rules of eager failover. They say when it is worth it; that a grant is safe, the log judges. */
+/**
+ * The coordinator's rules for eager failover. They decide when an early election is worthwhile; the state machine
+ * checks that the resulting grant is safe.
+ */
 final class Doubts {
-    /** For a standby that misses the primary and has not promised, when the others are enough. */
+    /**
+     * How long to wait for the promise of a standby that has lost contact with the primary, when the other promises are
+     * already sufficient.
+     */
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(1);
 
     private Doubts() {}
 
-    /** A cluster is founded in the first format, which does not know the setting. */
+    /**
+     * Enables eager failover on a new cluster. This is a separate step, because a cluster is created in the first
+     * format version, which does not support the setting.
+     */
     static Optional<ClusterAction> switchOn(CoordinatorView view) {
         ClusterState state = view.state();
         if (!view.isEagerAsked()
@@ -42,8 +51,7 @@ final class Doubts {
         return Optional.of(
                 state.formatVersion() >= EagerFormat.VERSION
                         ? new Propose(new UseEagerFailover())
-                        : new Wait("eager_failover needs format " + EagerFormat.VERSION
-                                + " of the log, which every member has to know"));
+                        : new Wait("eager_failover requires Raft log format " + EagerFormat.VERSION + ", which every member must support"));
     }
 
     static Optional<ClusterAction> doubt(CoordinatorView view) {
@@ -52,11 +60,14 @@ final class Doubts {
                 .map(lease -> new Propose(new DoubtLease(lease.epoch(), lease.renewals())));
     }
 
-    /** Comes after {@link #doubt}: only without the setting is something left to note. */
+    /**
+     * Reports that eager failover would have started an election. This rule comes after {@link #doubt}, so it matches
+     * only if the setting is disabled.
+     */
     static Optional<ClusterAction> note(CoordinatorView view) {
         return due(view)
                 .map(lease ->
-                        new Wait("would doubt the lease of " + lease.holder() + " now, if eager_failover were on"));
+                        new Wait("would suspect a failure of " + lease.holder() + " and start an election now, if eager_failover were enabled"));
     }
 
     private static Optional<Lease> due(CoordinatorView view) {
@@ -66,7 +77,10 @@ final class Doubts {
                 .filter(lease -> view.state().obstacleToDoubt().isEmpty() && couldChoose(view));
     }
 
-    /** Among those alone who miss the primary. With strict the next one needs standbys of its own, or nothing is gained. */
+    /**
+     * Returns true if a new primary could be elected from the standbys that have lost contact with the primary. In
+     * strict mode the new primary also needs enough standbys of its own, or the failover gains nothing.
+     */
     private static boolean couldChoose(CoordinatorView view) {
         ClusterSettings settings = view.state().settings();
         Candidacy candidacy = Candidacy.of(new ClusterView(view.state(), missing(view), SeenStatus.FRESH));
@@ -75,7 +89,10 @@ final class Doubts {
         return couldAcknowledge && chosen(candidacy).isPresent();
     }
 
-    /** Whom an operator has named, or wants to be left alone, is chosen only when the lease has run out. */
+    /**
+     * Returns the candidate to elect in an eager failover. The target of a manual failover and a node of last resort
+     * are elected only after the lease has expired.
+     */
     private static Optional<Promise> chosen(Candidacy candidacy) {
         return candidacy
                 .choice()
@@ -105,26 +122,26 @@ final class Doubts {
                                 && candidacy.promise(status.node()).isEmpty());
         Optional<Promise> best = chosen(candidacy).filter(promise -> !isOneAwaited);
         if (best.isEmpty()) {
-            return Optional.of(new Wait("promises are awaited, or the holder's next renewal"));
+            return Optional.of(new Wait("waiting for election promises, or for the lease holder's next renewal"));
         }
         Lease lease = view.state().lease().orElseThrow();
         return Optional.of(new Propose(new ClusterCommand.GrantLease(
                 best.get().node(),
                 lease.epoch().next(),
                 new Evidence.Promises(candidacy.promisesFor(best.get())),
-                "the lease of " + lease.holder() + " was doubted")));
+                "the primary " + lease.holder() + " was suspected of having failed")));
     }
 
-    /** For people: what a doubt, or a grant in it, rests on. */
+    /** Returns the facts behind a suspicion, or behind a grant during a suspicion, for the event log. */
     static List<String> facts(CoordinatorView view) {
         List<String> facts = new ArrayList<>();
         missing(view)
                 .keySet()
-                .forEach(node -> facts.add(node + " gets no answer from the primary's postmaster, and no WAL"));
+                .forEach(node -> facts.add(node + " receives neither a response from the primary's postmaster nor any WAL"));
         if (view.state().doubtedAt().isPresent()) {
             Candidacy.inDoubt(view.cluster())
                     .promises()
-                    .forEach(promise -> facts.add(promise.node() + " promised, with WAL up to " + promise.position()));
+                    .forEach(promise -> facts.add(promise.node() + " made a promise, with WAL up to " + promise.position()));
         }
         return facts;
     }

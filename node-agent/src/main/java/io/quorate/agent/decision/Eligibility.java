@@ -18,16 +18,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What speaks against one member as the next primary, whatever WAL it holds. How far that goes is the matter of {@link Candidacy}. */
+/**
+ * Determines what prevents a member from becoming the next primary, regardless of its WAL position. {@link Candidacy}
+ * compares the WAL positions.
+ */
 public final class Eligibility {
-    static final String NOT_PROMISED = "has not promised in this vacancy";
+    static final String NOT_PROMISED = "has not made a promise in this election";
 
-    private static final String REPLAY_PAUSED = "has its replay paused: promoting it would stop the server";
-    private static final String REFUSING = "refuses its agent: it could not be promoted";
+    private static final String REPLAY_PAUSED = "has its WAL replay paused, and promoting it would stop the server";
+    private static final String REFUSING = "rejects connections from its agent and cannot be promoted";
     private static final String UNFINISHED = "has an unfinished clone or rewind";
     private static final String FOREIGN = "holds the data of another cluster";
     private static final String FORMER = "holds data that the cluster has replaced";
-    private static final String BROUGHT = "holds data that are not the cluster's";
+    private static final String BROUGHT = "holds data that does not belong to the cluster";
 
     /** Lists the obstacles that a node reports itself and that {@link #ofServer} also derives from its status. */
     private static final Map<ProblemCode, String> ALSO_DERIVED = Map.of(
@@ -42,7 +45,10 @@ public final class Eligibility {
 
     private Eligibility() {}
 
-    /** Each thing once, the one that counts most first; empty: nothing speaks against this member. */
+    /**
+     * Returns the obstacles to electing this member, most important first and without duplicates. The list is empty if
+     * the member is eligible.
+     */
     public static List<Obstacle> obstacles(ClusterView view, Member member) {
         NodeId node = member.id();
         if (!member.isData()) {
@@ -57,17 +63,20 @@ public final class Eligibility {
             found.add(silence(view, node));
         }
         if (member.priority() == 0 && !wasLastHolder(view, node)) {
-            found.add(Obstacle.waivable("has priority 0", node + " has priority 0: it is never chosen"));
+            found.add(Obstacle.waivable("has priority 0", node + " has priority 0 and is never elected"));
         }
         status.flatMap(NodeStatus::replayDelay)
                 .filter(late -> !wasLastHolder(view, node))
                 .ifPresent(late -> found.add(Obstacle.waivable(
-                        "replays with a delay", node + " " + LegacyText.replayDelay(late) + ": it is never chosen")));
+                        "has delayed WAL replay", node + " " + LegacyText.replayDelay(late) + ": it is never chosen")));
         status.ifPresent(said -> found.addAll(ofStatus(view, said)));
         return List.copyOf(found);
     }
 
-    /** What a node sees on its own server that speaks against promoting it; its status says so. */
+    /**
+     * Returns the reason why a node's own server cannot be promoted, if there is one. The node reports this reason in
+     * its status.
+     */
     public static Optional<Remark> ofItself(ServerObservation server, ClusterState state) {
         Optional<Long> systemIdentifier = state.systemIdentifier();
         if (server.systemIdentifier().filter(state.formerSystems()::contains).isPresent()) {
@@ -94,8 +103,9 @@ public final class Eligibility {
     }
 
     /**
-     * WAL on a timeline that somebody has opened by hand ranks below all other, and may hold what nobody else does: as a promise it counts
-     * only when an operator has chosen this very node.
+     * Returns true if a promise with WAL on this timeline may count. WAL on a timeline from a manual promotion ranks
+     * below all other WAL but may contain data that no other node has, so its promise counts only if an operator has
+     * chosen this node.
      */
     public static boolean mayPromise(ClusterState state, NodeId node, Timeline timeline) {
         boolean isChosen = state.switchover()
@@ -109,16 +119,16 @@ public final class Eligibility {
     }
 
     public static Obstacle witness(NodeId node) {
-        return Obstacle.firm("is a witness", node + " is a witness: it has no PostgreSQL");
+        return Obstacle.firm("is a witness", node + " is a witness and does not run PostgreSQL");
     }
 
     public static Obstacle maintenance(NodeId node) {
         return Obstacle.firm(
-                "is in maintenance",
-                node + " is in maintenance: 'clusterctl member set " + node + " --maintenance off' ends that");
+                "is in maintenance mode",
+                node + " is in maintenance mode: run 'clusterctl member set " + node + " --maintenance off' to end it");
     }
 
-    /** The last holder may have what nobody else has. */
+    /** Returns true if the node held the last lease. That node may have WAL that no other node has. */
     static boolean wasLastHolder(ClusterView view, NodeId node) {
         return view.state()
                 .vacancy()
@@ -129,8 +139,8 @@ public final class Eligibility {
     private static Obstacle silence(ClusterView view, NodeId node) {
         return view.seen(node)
                 .map(seen ->
-                        Obstacle.firm("is out of reach", node + " has not reported for " + Wording.seconds(seen.age())))
-                .orElse(Obstacle.firm("has not been heard of", node + " has not reported yet"));
+                        Obstacle.firm("is unreachable", node + " has not reported its status for " + Wording.seconds(seen.age())))
+                .orElse(Obstacle.firm("has never reported its status", node + " has not reported its status yet"));
     }
 
     private static List<Obstacle> ofStatus(ClusterView view, NodeStatus status) {
@@ -146,26 +156,28 @@ public final class Eligibility {
         return all;
     }
 
-    /** What its server is not fit for, whatever the node itself says of that. */
+    /**
+     * Returns the obstacles that follow from the state of the node's server, independently of the reason that the node
+     * itself reports.
+     */
     static List<Obstacle> ofServer(ClusterView view, NodeStatus status) {
         NodeId node = status.node();
         List<Obstacle> found = new ArrayList<>();
         if (status.dataDirectory() != DataDirectory.PRESENT) {
             found.add(Obstacle.firm(
                     status.dataDirectory() == DataDirectory.UNFINISHED ? UNFINISHED : NOT_PROMISED,
-                    node + " has no whole data directory: it is " + Wording.word(status.dataDirectory())));
+                    node + " does not have a complete data directory: the directory is " + Wording.word(status.dataDirectory())));
         } else if (isOther(status.systemIdentifier(), view.systemIdentifier())) {
             boolean isFormer = status.systemIdentifier()
                     .filter(view.state().formerSystems()::contains)
                     .isPresent();
             found.add(Obstacle.firm(
                     isFormer ? FORMER : FOREIGN,
-                    node + " has data of the database system " + unsigned(status.systemIdentifier())
-                            + ", the cluster's is " + unsigned(view.systemIdentifier())));
+                    node + " has system identifier " + unsigned(status.systemIdentifier()) + ", but the cluster has " + unsigned(view.systemIdentifier())));
         }
         if (status.replayPaused()) {
             found.add(Obstacle.firm(
-                    REPLAY_PAUSED, "the replay of " + node + " is paused: SELECT pg_wal_replay_resume() there"));
+                    REPLAY_PAUSED, "WAL replay is paused on " + node + ": run SELECT pg_wal_replay_resume() on that node"));
         }
         return found;
     }
@@ -175,6 +187,6 @@ public final class Eligibility {
     }
 
     private static String unsigned(Optional<Long> identifier) {
-        return identifier.map(Long::toUnsignedString).orElse("(not known)");
+        return identifier.map(Long::toUnsignedString).orElse("(unknown)");
     }
 }

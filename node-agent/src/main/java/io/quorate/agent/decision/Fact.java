@@ -9,119 +9,144 @@ import io.quorate.agent.observation.ServerProcess;
 import java.util.function.BiPredicate;
 
 /**
- * A yes or no that a node's rules may depend on: where it can decide anything, how it is read, and what people are told when it is so. A new
- * one needs no other place but its rule: {@code NodeRulesExhaustiveTest} tries it with all others wherever its scope says.
+ * A boolean input to the node rules. Each fact defines the scope in which it can affect a decision, how it is
+ * evaluated, and the text that is reported when it is true. A new fact only needs a rule that uses it:
+ * {@code NodeRulesExhaustiveTest} combines it with all other facts within its scope.
  */
 public enum Fact {
-    LOG_DEAD(Scope.ALONE, "the Raft server of this agent is dead", (view, sync) -> view.isLogDead()),
-    /** A holder's {@link Standing} says it, too. */
+    LOG_DEAD(Scope.ALONE, "the Raft server of this agent has failed", (view, sync) -> view.isLogDead()),
+    /** The cluster is paused. For the lease holder, {@link Standing} also shows this. */
     PAUSED(Scope.OTHER_NODES, "the cluster is paused", (view, sync) -> FactReadings.isPaused(view)),
     IN_MAINTENANCE(
             Scope.OPERATORS_SERVER,
-            "this node is in maintenance",
+            "this node is in maintenance mode",
             (view, sync) -> view.state().isInMaintenance(view.self())),
-    /** PostgreSQL, guards and agent, until somebody starts the agent again. */
+    /**
+     * The whole node (PostgreSQL, guards and agent) is being stopped, and stays down until the agent is started again.
+     */
     STOPPING(
             Scope.WHOLE_NODE,
             "this node is being stopped",
             (view, sync) -> view.memory().isStopping()),
-    /** Before its server is known to be down for good. */
+    /**
+     * The cluster is being detached with this node's data, and the server has not yet been recorded as permanently
+     * stopped.
+     */
     GIVEN_BACK(
             Scope.ENDING_HOLDER,
-            "somebody releases the cluster, with the data of this node",
+            "the cluster is being detached with this node's data",
             (view, sync) -> FactReadings.isGivenBack(view)),
     RELEASED(
             Scope.ENDED_CLUSTER,
-            "the cluster was released",
+            "the cluster has been detached",
             (view, sync) -> view.state().isReleased()),
-    /** The server is down, and has ended at each of its last starts because of its data. */
+    /** The server is down, and each of its recent starts failed because of a problem with its data. */
     DATA_UNUSABLE(
             Scope.OTHER_NODES_DOWN,
-            "it ended at each of its last starts because of its data",
+            "PostgreSQL exited at each of its recent starts because of a problem with its data",
             (view, sync) -> view.memory().isDataUnusable() && view.server().process() == ServerProcess.DOWN),
-    /** The server is down, and if the lease ended now, it would go to a standby that streamed from here. */
+    /**
+     * The server is down, and if the lease ended now, it would be granted to a standby that was streaming from this
+     * node.
+     */
     CAN_HAND_OVER(Scope.HOLDER, "a standby could take over", (view, sync) -> FactReadings.canHandOver(view)),
-    /** This and the next two facts are the reasons to restart a crashed primary in place. The sentence of the rule states the reason. */
+    /**
+     * This fact and the next two are the reasons to restart a crashed primary in place. They have no text, because the
+     * rule's description states the reason.
+     */
     RESTART_PREFERRED(Scope.CRASHED_PRIMARY, "", (view, sync) -> CrashRules.isRestartPreferred(view)),
     LAST_STANDBY(Scope.CRASHED_PRIMARY, "", (view, sync) -> CrashRules.wouldLeaveNoStandby(view)),
     RECENT_FAILOVER(Scope.CRASHED_PRIMARY, "", (view, sync) -> CrashRules.followsFailover(view)),
-    /** Holds only while a standby could take over. */
+    /** The restart in place has timed out. This fact is true only while a standby could take over. */
     RESTART_OVERDUE(
             Scope.CRASHED_PRIMARY,
             "restarting in place did not succeed within primary_crash.restart_timeout",
             (view, sync) -> CrashRules.isRestartOverdue(view)),
     /**
-     * As holder of the live epoch this node failed to become, or to stay, primary, or its data directory is not the one that it was chosen
-     * for.
+     * This node holds the current lease but failed to become or remain primary, or its data directory is not the one
+     * that it was elected with.
      */
     FAILED(
             Scope.EVERYBODY,
-            "as holder of this epoch it has failed, or its data is not what it was chosen for",
+            "this node failed as the primary of this epoch, or its data directory is not the one that it was elected with",
             (view, sync) -> FactReadings.hasFailed(view)),
     HANDOVER_ASKED(
-            Scope.HOLDER, "an operator asked for a switchover", (view, sync) -> FactReadings.isHandoverAsked(view)),
-    /** A switchover was called off after the server had been stopped, or an operator has it restarted. */
+            Scope.HOLDER, "an operator requested a switchover", (view, sync) -> FactReadings.isHandoverAsked(view)),
+    /**
+     * The server was stopped and will restart on this node, because a switchover was cancelled or an operator requested
+     * a restart.
+     */
     RETURNING(
             Scope.HOLDER,
-            "the server was stopped to come back here: a restart, or a switchover called off",
+            "PostgreSQL was stopped and will restart on this node, because of a requested restart or a cancelled switchover",
             (view, sync) -> view.memory().restartInPlace()),
-    /** Another node holds the lease, and the log holds its promotion in the live epoch. */
+    /** Another node holds the lease, and the Raft log records its promotion in the current epoch. */
     PRIMARY_RECORDED(Scope.BESIDE_HOLDER, "", (view, sync) -> FactReadings.isPrimaryRecorded(view)),
-    /** That node says itself that it is primary. */
+    /** The recorded primary also reports in its own status that it is primary. */
     PRIMARY_UP(Scope.BESIDE_PRIMARY, "", (view, sync) -> FactReadings.isPrimaryUp(view)),
-    /** This node's data is relied on: its promise counts in an election until the record changes. */
+    /**
+     * The cluster relies on this node's data: its promise counts in an election until the synchronous replication
+     * record changes.
+     */
     COUNTED(
             Scope.BESIDE_PRIMARY,
             "",
             (view, sync) -> FactReadings.isPrimaryRecorded(view) && FactReadings.isCounted(view)),
-    /** The log holds a promotion of this node in the live epoch. */
+    /** The Raft log records a promotion of this node in the current epoch. */
     PROMOTION_RECORDED(Scope.MAY_WRITE, "", (view, sync) -> FactReadings.isPromotionRecorded(view)),
-    /** The position for a choice has been read in this vacancy or doubt. */
+    /** This node has stopped its WAL receiver and read its WAL position for the current election. */
     CUT_KNOWN(Scope.OTHER_NODES, "", (view, sync) -> FactReadings.isCutKnown(view)),
-    /** A standby that does not stream, of which it is not known that its data must be replaced. */
+    /**
+     * The standby is not streaming, and it is not yet known whether its data must be replaced, so the primary has to be
+     * queried.
+     */
     QUESTION_DUE(
             Scope.STANDBY_BESIDE_PRIMARY,
-            "it does not stream, and the primary has not said why lately",
+            "the standby is not streaming, and the primary has not recently been queried for the reason",
             (view, sync) -> LineageReading.isQuestionDue(view)),
-    /** Another node's. */
+    /** Another node holds the lease and is suspected of having failed. */
     DOUBTED(
             Scope.EAGER_FAILOVER,
-            "the lease is doubted",
+            "the lease holder is suspected of having failed",
             (view, sync) -> view.othersDoubt().isPresent()),
     MISSES_PRIMARY(
             Scope.EAGER_FAILOVER,
-            "the primary's agent is silent, its postmaster does not answer, and no WAL comes",
+            "the primary's agent is silent, its postmaster does not respond, and no WAL is arriving",
             (view, sync) -> view.memory().hearing().missed().isPresent()),
     PROMISE_VOID(
             Scope.EAGER_FAILOVER,
-            "the lease has been renewed since this node promised",
+            "the lease has been renewed since this node made its promise",
             (view, sync) -> FactReadings.isPromiseVoid(view)),
     UNHEARD(
             Scope.EAGER_FAILOVER,
-            "no other node answers",
+            "no other node responds",
             (view, sync) -> view.memory().hearing().isUnheard()),
     REWIND_TRIED(Scope.OTHER_NODES, "", (view, sync) -> view.memory().rewindTried()),
     REWIND_RESUMABLE(
             Scope.OTHER_NODES_UNFINISHED,
-            "its interrupted rewind can be resumed",
+            "the interrupted rewind can be resumed",
             (view, sync) -> view.memory().canResumeRewind()
                     && view.server().dataDirectory() == DataDirectory.UNFINISHED
                     && (view.server().process() == ServerProcess.DOWN || NodeFactsReader.isRecoveringFromRewind(view))),
     FENCE_STANDS(Scope.EVERYBODY, "", (view, sync) -> view.server().fenceStands()),
     ADMITS_CLIENTS(Scope.HOLDER, "", (view, sync) -> view.server().admitsClients()),
     SLOTS_DUE(Scope.HOLDER, "", (view, sync) -> view.memory().slotsAreDue()),
-    /** What commits wait for, or what is recorded of it, has to change. */
+    /** The synchronous standbys in PostgreSQL, or their record in the Raft log, must be updated. */
     SYNC_DUE(Scope.PRIMARY, "", (view, sync) -> sync.isDue()),
-    /** The epoch is established, and enough standbys hold what the server recovered. */
+    /** The epoch is established, and enough standbys have confirmed the WAL that the server recovered. */
     MAY_ADMIT(Scope.PRIMARY, "", (view, sync) -> sync.mayAdmitClients());
 
     private final Scope scope;
     private final String words;
 
-    @SuppressWarnings("ImmutableEnumChecker") // without state
+    @SuppressWarnings("ImmutableEnumChecker") // The predicate is stateless.
     private final BiPredicate<NodeView, SyncWork> reading;
 
-    /** @param words empty where it goes without saying */
+    /**
+     * Defines a fact.
+     *
+     * @param words the text to report when the fact is true; empty if the fact is not worth reporting
+     */
     Fact(Scope scope, String words, BiPredicate<NodeView, SyncWork> reading) {
         this.scope = scope;
         this.words = words;
@@ -144,21 +169,24 @@ public enum Fact {
         return all;
     }
 
-    /** Where a fact can decide anything. */
+    /** Defines the situations in which a fact can affect a decision. */
     enum Scope {
-        /** It decides whatever else is so. */
+        /** The fact determines the decision regardless of all other facts. */
         ALONE((standing, server) -> false),
-        /** What else there is to know of a server that is the operator's decides nothing. */
+        /** An operator manages the server, so other facts about the server do not affect the decision. */
         OPERATORS_SERVER((standing, server) -> false),
-        /** Nothing but the right to write, and what can write, decides beside it. */
+        /** Besides this fact, only the right to write and whether the server can write affect the decision. */
         WHOLE_NODE((standing, server) -> false),
-        /** Beside it count what else a holder would give the lease back for. */
+        /** Besides this fact, only the other reasons for releasing the lease affect the decision. */
         ENDING_HOLDER((standing, server) -> false),
-        /** Nobody holds the lease, and nobody ever will: nothing but what can write decides beside it. */
+        /**
+         * No node holds the lease or ever will again. Besides this fact, only whether the server can write affects the
+         * decision.
+         */
         ENDED_CLUSTER((standing, server) -> false),
-        /** It decides for a standby beside a primary, or for that primary, and few other facts count beside it. */
+        /** The fact applies to a primary or to one of its standbys, and few other facts matter at the same time. */
         EAGER_FAILOVER((standing, server) -> false),
-        /** Decides for the lease holder after its server has crashed, together with few other facts. */
+        /** The fact applies to the lease holder after its server has crashed, together with few other facts. */
         CRASHED_PRIMARY((standing, server) -> false),
         EVERYBODY((standing, server) -> true),
         HOLDER((standing, server) -> standing.isMine()),
@@ -168,11 +196,11 @@ public enum Fact {
         OTHER_NODES_DOWN((standing, server) -> !standing.isMine() && server == Server.DOWN),
         OTHER_NODES_UNFINISHED((standing, server) -> !standing.isMine() && server == Server.UNFINISHED),
         BESIDE_HOLDER((standing, server) -> standing == Standing.OTHERS),
-        /** Only together with {@link #PRIMARY_RECORDED}. */
+        /** The fact applies only together with {@link #PRIMARY_RECORDED}. */
         BESIDE_PRIMARY((standing, server) -> standing == Standing.OTHERS),
         STANDBY_BESIDE_PRIMARY((standing, server) -> standing == Standing.OTHERS && server == Server.STANDBY);
 
-        @SuppressWarnings("ImmutableEnumChecker") // without state
+        @SuppressWarnings("ImmutableEnumChecker") // The predicate is stateless.
         private final BiPredicate<Standing, Server> covers;
 
         Scope(BiPredicate<Standing, Server> covers) {

@@ -21,7 +21,7 @@ import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncReplication;
 import java.util.Optional;
 
-/** How those facts are read that take more than a look. */
+/** Evaluates the facts that need more than a simple field access. */
 final class FactReadings {
     private FactReadings() {}
 
@@ -29,7 +29,7 @@ final class FactReadings {
         return view.state().pause().kind() == PauseState.Kind.PAUSED;
     }
 
-    /** Another node's. */
+    /** Returns true if the Raft log records another node as the current primary. */
     static boolean isPrimaryRecorded(NodeView view) {
         return view.state()
                 .primary()
@@ -55,7 +55,10 @@ final class FactReadings {
                 .isPresent();
     }
 
-    /** A restart in place is a promotion of its own: the record of the one before says nothing about it. */
+    /**
+     * Returns false if the server is primary on a timeline other than the recorded one. A restart in place is a new
+     * promotion, and the record of the previous promotion does not cover it.
+     */
     private static boolean isOnRecordedTimeline(NodeView view, Promotion primary) {
         return !view.server().process().isPrimary()
                 || view.server()
@@ -87,7 +90,10 @@ final class FactReadings {
                         .isPresent();
     }
 
-    /** As holder: its data directory is not the one that it was chosen for, or that it established its epoch with. */
+    /**
+     * Returns true if this node holds the lease but its data directory has a different incarnation than the one that it
+     * was elected with, or that it established its epoch with.
+     */
     private static boolean isOtherLife(NodeView view) {
         Optional<Lease> own =
                 view.state().lease().filter(lease -> lease.holder().equals(view.self()));
@@ -98,8 +104,9 @@ final class FactReadings {
     }
 
     /**
-     * Whether an election would count this node's promise. The holder of the last established epoch is one of them until the next is established. With
-     * strict durability that may take this very node: then it may be replaced, since the holder has all that its promise was for.
+     * Returns true if an election would count this node's promise. The holder of the last established epoch also counts
+     * until the next epoch is established. In strict mode, establishing that epoch may need this very node as a
+     * standby, so its data may then be replaced; the current lease holder has all the writes that its promise covered.
      */
     static boolean isCounted(NodeView view) {
         Optional<SyncReplication> recorded = view.state().sync();
@@ -117,15 +124,17 @@ final class FactReadings {
     }
 
     /**
-     * This agent saw its own server serve, and if the lease ended now, it would go to a standby that streamed from it. In an epoch that is
-     * not established no client was let in: its holder rather starts again. The answer takes a whole election in thought, and decides nothing
-     * while the server runs.
+     * Returns true if this node's server is down after this agent saw it serve clients, and the lease would go to a
+     * standby that was streaming from it. If the epoch is not established, no client has connected yet, and a restart
+     * is preferred. The check simulates a whole election, so it is skipped while the server is running.
      */
     static boolean canHandOver(NodeView view) {
         return view.server().process() == ServerProcess.DOWN && successor(view).isPresent();
     }
 
-    /** Returns the standby for which {@link #canHandOver} holds, whether or not the server is down. */
+    /**
+     * Returns the standby that would take over according to {@link #canHandOver}, whether or not the server is down.
+     */
     static Optional<NodeId> successor(NodeView view) {
         Optional<Epoch> own = view.state()
                 .lease()
@@ -148,7 +157,10 @@ final class FactReadings {
                 .map(NodeStatus::node);
     }
 
-    /** Returns whether a standby other than the successor could follow it at once. The old primary may need a rewind first, so it does not count. */
+    /**
+     * Returns true if a standby other than the successor could follow the successor immediately. The old primary does
+     * not count, because it may need a rewind first.
+     */
     static boolean hasStandbyBesides(NodeView view, NodeId successor) {
         ClusterView cluster = new ClusterView(view.state(), view.others(), SeenStatus.FRESH);
         return Candidacy.of(cluster).promises().stream()
@@ -159,8 +171,10 @@ final class FactReadings {
     }
 
     /**
-     * A grant would end the maintenance that an operator has asked for. Whom an operator has named gets the lease whatever it lacks; what this
-     * server alone has acknowledged may be back with it in a moment.
+     * Returns true if a failover to the given node is preferable to a restart in place. It is not for a node of last
+     * resort, because a grant would end the maintenance mode that an operator requested. The target of a manual
+     * failover gets the lease even if it lacks WAL, so a restart is preferred if acknowledged writes may exist only on
+     * this server.
      */
     private static boolean isBetterThanARestart(Candidacy candidacy, NodeId next) {
         if (candidacy.named().isEmpty()) {

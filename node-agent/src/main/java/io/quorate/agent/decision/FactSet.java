@@ -5,9 +5,10 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Which facts are so. Unlike a {@link Set} it is a value that costs nothing: a test makes millions.
+ * The set of facts that are true. Unlike a {@link Set}, it is a very cheap value, which matters because a test creates
+ * millions of them.
  *
- * @param bits one for each {@link Fact}, by its ordinal number
+ * @param bits one bit for each {@link Fact}, by ordinal
  */
 public record FactSet(int bits) {
     public static final FactSet NONE = new FactSet(0);
@@ -28,7 +29,7 @@ public record FactSet(int bits) {
         return new FactSet(isSo ? bits | bit(fact) : bits & ~bit(fact));
     }
 
-    @SuppressWarnings("EnumOrdinal") // the bits are never stored or sent
+    @SuppressWarnings("EnumOrdinal") // Using the ordinal is safe, because the bits are never stored or sent.
     private static int bit(Fact fact) {
         return 1 << fact.ordinal();
     }

@@ -16,14 +16,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The choice of the first primary. No node may be passed over: initdb on one while another brings data would throw that data away,
- * so every data member has to say what it holds first.
+ * Chooses the first primary of a new cluster. Every data member must first report whether it has data, because running
+ * initdb on one node while another has existing data would discard that data.
  */
 public final class FirstPrimary {
 
     private FirstPrimary() {}
 
-    /** Empty while there is a lease, and once there has been a primary. */
+    /**
+     * Returns the action that chooses the first primary. Returns empty while a node holds the lease, and once the
+     * cluster has had a primary.
+     */
     public static Optional<ClusterAction> choose(ClusterView view) {
         if (view.state().lease().isPresent() || view.state().systemIdentifier().isPresent()) {
             return Optional.empty();
@@ -31,7 +34,7 @@ public final class FirstPrimary {
         List<NodeId> unheard = unheard(view);
         if (!unheard.isEmpty()) {
             return Optional.of(new Wait(
-                    "the first primary is chosen when every data member has been heard: " + unheard + " has not"));
+                    "waiting for every data member to report before choosing the first primary; no report from " + unheard));
         }
         List<NodeStatus> holders = holders(view);
         if (holders.size() > 1) {
@@ -42,7 +45,10 @@ public final class FirstPrimary {
                 : grant(view, holders.get(0).node(), LegacyText.ADOPTION_REASON);
     }
 
-    /** The node whose data the cluster is going to be founded on; empty while that is not sure, and when nobody brings any. */
+    /**
+     * Returns the node from whose existing data the cluster will be created. Returns empty while this is uncertain, and
+     * if no node has data.
+     */
     public static Optional<NodeId> bringer(ClusterView view) {
         List<NodeStatus> holders = holders(view);
         return unheard(view).isEmpty() && holders.size() == 1
@@ -86,10 +92,8 @@ public final class FirstPrimary {
 
     private static String severalHoldData(List<NodeStatus> holders) {
         List<String> found = holders.stream()
-                .map(status -> status.node() + " holds system identifier "
-                        + status.systemIdentifier().map(Long::toUnsignedString).orElse("(not known)"))
+                .map(status -> status.node() + " has system identifier " + status.systemIdentifier().map(Long::toUnsignedString).orElse("(unknown)"))
                 .toList();
-        return "more than one node brings data: " + String.join(", ", found)
-                + "; leave exactly one data directory in place and move the others aside";
+        return "more than one node has existing data: " + String.join(", ", found) + "; keep exactly one data directory in place and move the others elsewhere";
     }
 }

@@ -18,15 +18,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the nodes would promise if the holder of the lease were lost now, as far as their reports tell. A server promises when it is in
- * recovery. One that streams from the primary and is close to it is taken to receive the rest: reports are up to half a second old, and
- * who among such standbys is ahead in them is chance.
+ * Predicts from the status reports which promises the nodes would make if the lease holder failed now. Only a server in
+ * recovery can promise. A standby that streams from the primary with little lag is assumed to receive the remaining
+ * WAL, because reports are up to half a second old and the order among such standbys is random.
  *
- * @param now the cluster while somebody holds the lease
+ * @param now the current view, in which a node holds the lease
  */
 record ForeseenPromises(ClusterView now) implements PromiseSource {
 
-    /** The vacancy that would follow if the holder renewed once more and then never spoke again. A pause is passed over. */
+    /**
+     * Returns the view that would result if the holder renewed the lease once more and then failed. A pause of the
+     * cluster is ignored.
+     */
     static ClusterView vacancy(ClusterView now) {
         Lease lease = now.state().lease().orElseThrow();
         Optional<WalPosition> end = now.primary().flatMap(now::positionOf);
@@ -68,19 +71,18 @@ record ForeseenPromises(ClusterView now) implements PromiseSource {
         NodeId node = status.node();
         if (!isInRecovery(status)) {
             String state = Wording.word(status.state()).replace('_', ' ');
-            return foreseen(node + " could not promise anything now: it is " + state);
+            return foreseen(node + " could not make an election promise now, because its state is " + state);
         }
         return now.positionOf(node)
                 .map(WalPosition::timeline)
                 .filter(timeline -> !Eligibility.mayPromise(now.state(), node, timeline))
-                .map(timeline -> foreseen("the WAL of " + node + " is on timeline " + timeline
-                        + ", which no promotion of this cluster has opened: no election counts with it"))
-                .orElseGet(() -> foreseen("where the WAL of " + node + " ends is not known"));
+                .map(timeline -> foreseen("the WAL of " + node + " is on timeline " + timeline + ", which no promotion of this cluster created, so the node does not count in an election"))
+                .orElseGet(() -> foreseen("the WAL position of " + node + " is unknown"));
     }
 
     @Override
     public String introduction() {
-        return "reachable are ";
+        return "the reachable standbys are: ";
     }
 
     private static Obstacle foreseen(String sentence) {

@@ -10,12 +10,13 @@ import java.util.Optional;
 import java.util.function.ToIntFunction;
 
 /**
- * How a cluster whose agents are replaced one by one comes to a later format of its log. First every node stores its log so that no older agent
- * can open it, then the format is used: a node that is set back to an old release stays away, and never judges a command otherwise than the
- * others. As long as one member is out of reach, or knows no later format, everything stays as it is.
+ * Plans the switch to a later Raft log format during a rolling upgrade of the agents. First, every node stores its log
+ * so that no older agent can open it; only then does the cluster use the format. A node that is downgraded therefore
+ * cannot start, and never applies a command differently from the others. Nothing changes while any member is
+ * unreachable or does not support a later format.
  *
- * @param storable the format in which every node may store its log
- * @param usable the format that the cluster may use
+ * @param storable the format version in which every node may store its Raft log
+ * @param usable the format version that the cluster may use
  */
 public record FormatPlan(int storable, int usable) {
 
@@ -23,7 +24,10 @@ public record FormatPlan(int storable, int usable) {
         return new FormatPlan(ofAll(state, statuses, LogFormats::known), ofAll(state, statuses, LogFormats::stored));
     }
 
-    /** The latest one that all members have come to, and never one before the present. */
+    /**
+     * Returns the latest format version that all members have reached, but never one earlier than the cluster's current
+     * version.
+     */
     private static int ofAll(ClusterState state, Map<NodeId, SeenStatus> statuses, ToIntFunction<LogFormats> format) {
         int least = ClusterState.FORMAT_VERSION;
         for (NodeId member : state.members().keySet()) {
@@ -37,8 +41,9 @@ public record FormatPlan(int storable, int usable) {
     }
 
     /**
-     * Members whose agents keep the cluster from the latest format that one of them knows; nobody when it is used, or about to be. Who was never
-     * heard of holds it up, too, and is told to people as that.
+     * Returns the members whose agents prevent the cluster from using the latest format that another member supports.
+     * The list is empty if that format is in use or about to be. A member that has never reported also blocks the
+     * switch, but is reported to operators as unreachable instead.
      */
     public static List<NodeId> waitsFor(ClusterState state, Map<NodeId, SeenStatus> statuses) {
         int latest = state.members().keySet().stream()

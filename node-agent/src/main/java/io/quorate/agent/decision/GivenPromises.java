@@ -6,9 +6,9 @@ import io.quorate.consensus.model.ClusterState;
 import java.util.Optional;
 
 /**
- * What the nodes have promised in the present vacancy or doubt.
+ * Provides the promises that the nodes have actually made in the current election.
  *
- * @param state in which that election is open
+ * @param state the cluster state in which the election is in progress
  */
 record GivenPromises(ClusterState state) implements PromiseSource {
     @Override
@@ -30,6 +30,6 @@ record GivenPromises(ClusterState state) implements PromiseSource {
 
     @Override
     public String introduction() {
-        return "there are those of ";
+        return "the nodes that have promised are: ";
     }
 }

@@ -16,9 +16,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The rules that fill a vacancy of a cluster that has data. Who can be chosen is said by {@link Candidacy}. */
+/**
+ * The coordinator's rules that grant the lease when no node holds it and the cluster already has data.
+ * {@link Candidacy} determines which nodes can be elected.
+ */
 final class Grants {
-    /** How long a named successor is given before the choice is open to all. */
+    /** How long to wait for the target of a switchover before any node can be elected. */
     private static final Duration SUCCESSORS_TIME = Duration.ofSeconds(3);
 
     private Grants() {}
@@ -61,7 +64,7 @@ final class Grants {
         boolean isGivenUp = view.vacantFor().compareTo(SUCCESSORS_TIME) > 0;
         return isGivenUp
                 ? Optional.empty()
-                : Optional.of(new Wait(successor + " is to take over and has not reported yet"));
+                : Optional.of(new Wait("waiting for the switchover target " + successor + " to report its WAL position"));
     }
 
     static Optional<ClusterAction> awaitPositions(CoordinatorView view) {
@@ -69,7 +72,7 @@ final class Grants {
             return Optional.empty();
         }
         List<NodeId> awaited = AwaitedPromises.of(view);
-        return awaited.isEmpty() ? Optional.empty() : Optional.of(new Wait("promises of " + awaited + " are awaited"));
+        return awaited.isEmpty() ? Optional.empty() : Optional.of(new Wait("waiting for the election promises of " + awaited));
     }
 
     static Optional<ClusterAction> toMostAdvanced(CoordinatorView view) {
@@ -101,12 +104,15 @@ final class Grants {
                 .orElse(LegacyText.NO_LEASE_HOLDER_REASON);
     }
 
-    /** The bytes that are recorded as lost are those that are known of; the last ones of a holder that did not release are not. */
+    /**
+     * Returns a note for the grant reason if an unknown amount of WAL may have been lost. The recorded loss counts only
+     * known WAL, and the last WAL of a holder that did not release the lease is unknown.
+     */
     private static String unknownLoss(CoordinatorView view, Vacancy vacancy, NodeId to) {
         boolean isAsync = view.state().settings().durability() == Durability.ASYNC;
         return !isAsync || vacancy.positionIsFinal() || vacancy.lastHolder().equals(to)
                 ? ""
-                : "; whether it alone had more is not known";
+                : "; it may have had more WAL than any standby received";
     }
 
     private static boolean isVacant(CoordinatorView view) {

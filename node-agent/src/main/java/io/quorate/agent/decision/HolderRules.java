@@ -8,12 +8,12 @@ import io.quorate.agent.decision.NodeFacts.Standing;
 import io.quorate.agent.observation.ServerRequest;
 import java.util.List;
 
-/** What the holder of a safe lease does to become primary, to stay it, and to hand over. */
+/** The rules by which the holder of a valid lease becomes primary, remains primary and hands over. */
 final class HolderRules {
     static final List<NodeRule> RULES = List.of(
             new NodeRule(
                     "N30",
-                    "the first primary has no data yet: make a new database system",
+                    "the first primary has no data yet: run initdb",
                     facts -> facts.standing() == Standing.MINE_SAFE
                             && facts.isBare()
                             && facts.identity() == Identity.NONE_RECORDED,
@@ -23,46 +23,46 @@ final class HolderRules {
             CrashRules.RESTART_AFTER_FAILOVER,
             new NodeRule(
                     "N32",
-                    "the holder's server is down: start it behind the fence",
+                    "PostgreSQL is down on the lease holder: start it fenced (read-only)",
                     facts -> facts.standing() == Standing.MINE_SAFE && facts.server() == Server.DOWN,
                     NodeAction.START_FENCED),
             new NodeRule(
                     "N33",
-                    "the holder still has an upstream: cut it before the promotion",
+                    "the lease holder is still configured to stream from another node: stop the WAL receiver before the promotion",
                     facts -> facts.standing().mayWrite()
                             && facts.server() == Server.STANDBY
                             && facts.receiver() != Receiver.CUT,
                     NodeAction.CUT_RECEIVER),
             new NodeRule(
                     "N34",
-                    "the holder's server is in recovery and its guard is armed: promote",
+                    "PostgreSQL on the lease holder is in recovery and the guard is armed: promote",
                     facts -> facts.standing() == Standing.MINE_SAFE
                             && facts.server() == Server.STANDBY
                             && facts.guard() == Guard.ARMED,
                     NodeAction.PROMOTE),
             new NodeRule(
                     "N35",
-                    "an operator asked the primary to hand over: checkpoint, stop, release to the named standby",
+                    "an operator requested a switchover: run a checkpoint, stop PostgreSQL, and release the lease to the target standby",
                     facts -> facts.standing() == Standing.MINE_SAFE
                             && facts.isPrimary()
                             && facts.is(Fact.HANDOVER_ASKED),
                     NodeAction.HAND_OVER),
             new NodeRule(
                     "N36",
-                    "an operator asked for a restart of the primary: stop it, it comes back here",
+                    "an operator requested a restart of the primary: stop PostgreSQL, which then restarts on this node",
                     facts -> facts.standing() == Standing.MINE_SAFE
                             && facts.isPrimary()
                             && facts.order() == ServerRequest.RESTART,
                     NodeAction.RESTART),
             new NodeRule(
                     "N37",
-                    "the primary's replication slots are due for a look",
+                    "the primary's replication slots are due to be checked: synchronize them",
                     facts ->
                             facts.standing().mayWrite() && facts.server() == Server.PRIMARY && facts.is(Fact.SLOTS_DUE),
                     NodeAction.KEEP_SLOTS),
             new NodeRule(
                     "N39",
-                    "the lease is this node's: nothing more to do",
+                    "this node holds the lease: no further action is needed",
                     facts -> facts.standing().isMine(),
                     NodeAction.WAIT));
 

@@ -7,45 +7,45 @@ import io.quorate.agent.decision.NodeFacts.Standing;
 import io.quorate.agent.decision.NodeFacts.Work;
 import java.util.List;
 
-/** What keeps, gives back or winds up the lease, and what keeps the guard true to it. */
+/** The rules that renew and release the lease, and that keep the guard's deadline consistent with it. */
 final class LeaseRules {
     static final List<NodeRule> RULES = List.of(
             new NodeRule(
                     "N09",
-                    "the log has not caught up since this agent started: wait, the guard watches",
+                    "the Raft log has not caught up since this agent started: wait, while the guard enforces the lease deadline",
                     facts -> !facts.standing().isTold(),
                     NodeAction.WAIT),
             new NodeRule(
                     "N10",
-                    "the lease is this node's and no guard is alive: start one before anything else",
+                    "this node holds the lease and no guard is running: start a guard first",
                     facts -> facts.standing().isMine()
                             && facts.guard() == Guard.DEAD
                             && facts.server() != Server.FOREIGN,
                     NodeAction.ENSURE_GUARD),
             new NodeRule(
                     "N11",
-                    "the lease is not this node's and the guard still has a deadline: tell it that there is no lease",
+                    "this node does not hold the lease, but the guard still has a deadline: clear the guard's deadline",
                     facts -> !facts.standing().isMine()
                             && (facts.guard() == Guard.ARMED || facts.guard() == Guard.PAUSED)
                             && facts.isReadOnly(),
                     NodeAction.GUARD_NO_LEASE),
             new NodeRule(
                     "N12",
-                    "the cluster is paused: nobody can take the lease away, so the guard rests",
+                    "the cluster is paused, so the lease cannot expire: suspend the guard",
                     facts -> facts.standing() == Standing.MINE_PAUSED
                             && facts.guard() != Guard.PAUSED
                             && facts.server() != Server.FOREIGN,
                     NodeAction.GUARD_PAUSED),
             new NodeRule(
                     "N13",
-                    "a resume waits for this node: arm the guard and renew with the number of the resume",
+                    "the cluster is resuming: arm the guard, and renew the lease with the resume number",
                     facts -> facts.standing() == Standing.MINE_RESUMING
                             && facts.renewal() == Renewal.DUE
                             && facts.answers(),
                     NodeAction.RENEW_TO_RESUME),
             new NodeRule(
                     "N14",
-                    "the lease is this node's, which cannot be its primary: give it back",
+                    "this node holds the lease but cannot be primary: release the lease",
                     facts -> (facts.standing().renews()
                                     || (facts.standing() == Standing.MINE_RESUMING && facts.server() == Server.FOREIGN))
                             && facts.isHopeless()
@@ -54,7 +54,7 @@ final class LeaseRules {
                     NodeAction.RELEASE),
             new NodeRule(
                     "N15",
-                    "the primary's server has died and a standby can take over: release the lease, or let it run out",
+                    "PostgreSQL has crashed on the primary and a standby can take over: release the lease, or let it expire",
                     facts -> (facts.standing() == Standing.MINE_SAFE || facts.standing() == Standing.MINE_PASSED)
                             && facts.server() == Server.DOWN
                             && !facts.isOperating()
@@ -67,7 +67,7 @@ final class LeaseRules {
             CrashRules.RESTART_TIMED_OUT,
             new NodeRule(
                     "N16",
-                    "the lease is this node's and a renewal is due: renew",
+                    "this node holds the lease and a renewal is due: renew the lease",
                     facts -> facts.standing().renews()
                             && facts.renewal() == Renewal.DUE
                             && facts.answers()
@@ -75,7 +75,7 @@ final class LeaseRules {
                     NodeAction.RENEW),
             new NodeRule(
                     "N60",
-                    "somebody releases the cluster with this node's data: stop the server in order, and have the log end the cluster",
+                    "the cluster is being detached with this node's data: shut down PostgreSQL cleanly, and record the detach as finished",
                     facts -> facts.is(Fact.GIVEN_BACK)
                             && facts.standing().isMine()
                             && facts.work() == Work.IDLE

@@ -13,8 +13,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How this node's WAL relates to the line of the recorded primary: by the records of promotions, and by what the primary says when it is
- * asked. Data is given up for what is known, never because a standby does not stream: that may be for want of a password or of a connection.
+ * Determines how this node's WAL relates to the timeline history of the recorded primary, using the recorded promotions
+ * and the primary's response to a query. Data is discarded only for a known reason. A standby that is merely not
+ * streaming is never rewound or cloned, because the cause may be a wrong password or a connection problem.
  */
 final class LineageReading {
     private LineageReading() {}
@@ -37,7 +38,7 @@ final class LineageReading {
                 said.filter(verdict -> verdict != Verdict.NOT_KNOWN)
                         .map(LineageReading::of)
                         .orElse(Lineage.NOT_TOLD);
-            // That it fits comes by the log, which also tells whom to follow.
+            // Only the Raft log can confirm that the WAL is compatible, because it also names the primary to follow.
             case NOT_TOLD -> said.equals(Optional.of(Verdict.DIVERGED)) ? Lineage.DIVERGED : Lineage.NOT_TOLD;
         };
     }
@@ -52,8 +53,9 @@ final class LineageReading {
     }
 
     /**
-     * Returns whether a standby whose WAL has diverged has not replayed past the fork. It may follow if the rest is one incomplete record, but not
-     * if it could still replay a record there. Only the WAL files tell which, so it does neither until the question has been answered.
+     * Returns true if a standby whose WAL has diverged has not replayed past the fork point. It may follow the primary
+     * if the remaining WAL is one incomplete record, but not if it could still replay a record there. Only the WAL
+     * files show which case applies, so the standby waits for the result of the upstream query.
      */
     private static boolean isOnlyReceivedBeyondFork(NodeView view) {
         Timeline tip = view.state().primary().map(Promotion::timeline).orElseThrow();
@@ -64,7 +66,7 @@ final class LineageReading {
                 .isPresent();
     }
 
-    /** Whether the primary, which is up, is to be asked about this standby, which does not stream. */
+    /** Returns true if this standby is not streaming and should query the primary, which is up, for the reason. */
     static boolean isQuestionDue(NodeView view) {
         Optional<Relation> recorded = recorded(view);
         boolean isIdleStandby = view.server().process() == ServerProcess.IN_RECOVERY
@@ -87,7 +89,10 @@ final class LineageReading {
                 };
     }
 
-    /** Who has been told to demand TLS waits in vain when somebody has switched it off. */
+    /**
+     * Returns how long a standby may fail to stream before it queries the primary. The time is shorter if the standby
+     * requires TLS and the primary has disabled it, because waiting cannot help then.
+     */
     private static Duration patience(NodeView view) {
         boolean isOff = view.state()
                 .primary()
@@ -121,7 +126,10 @@ final class LineageReading {
                         .isPresent());
     }
 
-    /** No promotion of this cluster has opened its timeline, and none that this node has yet to be told of: somebody promoted the server by hand. */
+    /**
+     * Returns true if the server must have been promoted manually. Its timeline was not created by a promotion of this
+     * cluster, nor by one that this node has yet to apply from the Raft log.
+     */
     private static boolean isOfNobody(NodeView view) {
         Timeline timeline = view.server().position().orElseThrow().timeline();
         boolean isReserved = view.state()

@@ -19,12 +19,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** What an automatic choice of a candidate may give up: no acknowledged write, or with {@link Durability#ASYNC} some bytes. */
+/**
+ * Checks how much data an automatic election of a candidate could lose. No acknowledged write may be lost, except that
+ * {@link Durability#ASYNC} allows a limited number of bytes.
+ */
 public record LossLimit(Candidacy candidacy, Promise candidate) {
-    /** Of bytes that nobody can count. */
+    /** The value for a number of bytes that cannot be determined. */
     public static final long NOT_KNOWN = Long.MAX_VALUE;
 
-    /** Why the choice would have to be an operator's. */
+    /** Returns the reason why only an operator may choose this candidate, or empty if an automatic election is safe. */
     Optional<Obstacle> check() {
         ClusterState state = candidacy.state();
         boolean isAsync = state.settings().durability() == Durability.ASYNC;
@@ -32,7 +35,10 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         return goesByPosition ? tooFarBehind() : tooFewPromises();
     }
 
-    /** WAL that is known to exist, or to have existed on the last holder, and that this candidate does not hold. */
+    /**
+     * Returns the number of bytes of WAL that this candidate lacks, compared with the promising nodes and the last
+     * lease holder.
+     */
     long lack() {
         WalHistory history = candidacy.state().walHistory();
         Stream<WalPosition> last = candidacy.state().vacancy().flatMap(Vacancy::position).stream();
@@ -53,21 +59,26 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         return lack <= allowed
                 ? Optional.empty()
                 : Optional.of(Obstacle.waivable(
-                        "the most advanced candidate " + candidate.node() + " lacks at least " + lack
-                                + " bytes of what the last primary had written, allowed are " + allowed + acceptsLoss(),
+                        "the most advanced candidate " + candidate.node() + " lacks at least " + lack + " bytes of the last primary's WAL, but the limit is " + allowed + " bytes" + acceptsLoss(),
                         isFinal() && lack != NOT_KNOWN
-                                ? candidate.node() + " lacks " + lack + " bytes of what the last primary had written"
+                                ? candidate.node() + " lacks " + lack + " bytes of the last primary's WAL"
                                 : lagging(candidate.node(), lack, allowed)));
     }
 
-    /** For operators, by whom a switchover is refused for the same. */
+    /**
+     * Returns the message for a node that lags too far behind. It is also used when a switchover is rejected for this
+     * reason.
+     */
     public static String lagging(NodeId node, long lag, long allowed) {
         return lag == NOT_KNOWN
-                ? "how far " + node + " lags is not known"
-                : node + " lags " + lag + " bytes: allowed (max_lag_on_failover) are " + allowed;
+                ? "the replication lag of " + node + " is unknown"
+                : node + " has a replication lag of " + lag + " bytes, but max_lag_on_failover is " + allowed + " bytes";
     }
 
-    /** Every acknowledged write is surely among them only if they are as many as the last established epoch has recorded. */
+    /**
+     * Returns an obstacle if there are too few promises. The promising nodes are guaranteed to have every acknowledged
+     * write only if they satisfy the record of the last established epoch.
+     */
     private Optional<Obstacle> tooFewPromises() {
         ClusterState state = candidacy.state();
         Set<NodeId> promised = new TreeSet<>();
@@ -75,8 +86,7 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         if (state.isRecordLost()) {
             Set<NodeId> missing = state.survivors();
             missing.removeAll(promised);
-            String why = "the quorum was recovered, so every survivor with data has to promise first; missing are "
-                    + missing;
+            String why = "after a quorum recovery, the election needs a promise from every surviving data node; missing: " + missing;
             return missing.isEmpty()
                     ? Optional.empty()
                     : Optional.of(Obstacle.waivable(why + acceptsLoss() + reasonsInBrackets(), why));
@@ -93,40 +103,37 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
     }
 
     private Obstacle notEstablished(NodeId last) {
-        String why = "only " + last + " can be chosen, because no epoch was established yet";
+        String why = "only " + last + " can be elected, because no epoch has been established yet";
         return Obstacle.waivable(why + acceptsLoss(), why);
     }
 
     private Obstacle unsafe(SyncReplication recorded, Set<NodeId> promised) {
         String members = recorded.isAlone()
                 ? ""
-                : recorded.promises() + " of " + recorded.members().keySet() + ", or of ";
-        String what = "which acknowledged writes " + candidate.node() + " lacks is not known: there are promises of "
-                + promised + ", needed are those of " + members + recorded.holder() + orLastHolder(recorded)
-                + acceptsLoss() + reasonsInBrackets();
+                : recorded.promises() + " of " + recorded.members().keySet() + ", or from ";
+        String what = candidate.node() + " may lack acknowledged writes: the election has promises from " + promised + ", but needs them from " + members + recorded.holder() + orLastHolder(recorded) + acceptsLoss() + reasonsInBrackets();
         List<NodeId> copies = otherDirectories(recorded);
         if (copies.isEmpty()) {
             return Obstacle.waivable(what, tooFew(recorded, promised));
         }
         boolean isEach = promised.equals(Set.copyOf(copies));
-        String why = "the data of " + Wording.list(copies)
-                + " were copied or replaced: nobody can tell whether they hold every acknowledged write";
+        String why = "the data directory of " + Wording.list(copies) + " was copied or replaced, so it may not contain every acknowledged write";
         return Obstacle.waivable(what, isEach ? why : tooFew(recorded, promised) + "; " + why)
                 .withWay(Hint.of(
-                        "if all nodes were moved by copying them, 'clusterctl failover --to " + candidate.node()
-                                + "' opens the cluster",
+                        "if all nodes were moved by copying their data, run 'clusterctl failover --to " + candidate.node() + "' to make the cluster writable",
                         "clusterctl failover --to " + candidate.node()));
     }
 
     private String tooFew(SyncReplication recorded, Set<NodeId> promised) {
         return recorded.isAlone()
-                ? "only " + recorded.holder() + " has every acknowledged write: it writes without standbys"
-                : "a safe choice needs the promises of " + recorded.promises() + " of "
-                        + Wording.list(recorded.members().keySet()) + ", and " + candidacy.introduction()
-                        + Wording.list(promised);
+                ? "only " + recorded.holder() + " has every acknowledged write, because it has no synchronous standbys"
+                : "a safe election needs promises from " + recorded.promises() + " of " + Wording.list(recorded.members().keySet()) + ", and " + candidacy.introduction() + Wording.list(promised);
     }
 
-    /** Of nodes that the record counts on, and that promise with another life of their data directory than the one it means. */
+    /**
+     * Returns the nodes in the synchronous replication record that promised with a different incarnation than the
+     * recorded one.
+     */
     private List<NodeId> otherDirectories(SyncReplication recorded) {
         Map<NodeId, Incarnation> meant = new TreeMap<>(recorded.members());
         meant.put(recorded.holder(), recorded.incarnation());
@@ -144,7 +151,7 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
                 .filter(vacancy -> vacancy.completeness().isPresent())
                 .map(Vacancy::lastHolder)
                 .filter(last -> !last.equals(recorded.holder()))
-                .map(last -> ", or of " + last)
+                .map(last -> ", or from " + last)
                 .orElse("");
     }
 
@@ -153,6 +160,6 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
     }
 
     private String acceptsLoss() {
-        return "; 'clusterctl failover --to " + candidate.node() + "' accepts the loss";
+        return "; run 'clusterctl failover --to " + candidate.node() + "' to accept the possible data loss";
     }
 }

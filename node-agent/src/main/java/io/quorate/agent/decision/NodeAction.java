@@ -1,9 +1,9 @@
 package io.quorate.agent.decision;
 
-/** What a node may do next. Long actions run one at a time, on the operation thread, each with a deadline. */
+/** An action that a node can take. Long actions run one at a time on the operation thread, each with a deadline. */
 public enum NodeAction {
     WAIT(false),
-    /** End PostgreSQL at once and leave, so that the supervisor starts a new agent. */
+    /** Kills PostgreSQL and exits, so that the service manager starts a new agent. */
     FENCE_AND_EXIT(false),
     END_AT_ONCE(false),
     ENSURE_GUARD(false),
@@ -20,19 +20,22 @@ public enum NodeAction {
     PROMOTE(true),
     HAND_OVER(true),
     RELOAD(true),
-    /** Stop the server. As any that is down it is started again, by other rules. */
+    /** Stops the server. Other rules then start it again, like any server that is down. */
     RESTART(true),
-    /** Stop the server for good, and give the lease away or back. */
+    /** Stops the server and keeps it stopped, and hands over or releases the lease. */
     STOP(true),
-    /** Stop the server for good, and have the log end the cluster. */
+    /** Stops the server permanently, and records in the Raft log that the cluster is detached. */
     GIVE_BACK(true),
     KEEP_SYNC(true),
     ADMIT_CLIENTS(true),
-    /** End the sessions of clients, and let no new ones in; the server goes on. */
+    /** Terminates client sessions and rejects new connections. The server keeps running. */
     REFUSE_CLIENTS(true),
     KEEP_SLOTS(true),
     FOLLOW(true),
-    /** Ask the primary whether this node's WAL fits, and why it does not stream. Changes nothing. */
+    /**
+     * Queries the primary to determine whether this node's WAL is compatible and why the node is not streaming. This
+     * action changes nothing.
+     */
     ASK_UPSTREAM(true),
     REWIND(true),
     CLONE(true);
@@ -43,7 +46,7 @@ public enum NodeAction {
         this.isLong = isLong;
     }
 
-    /** At most one long action is under way at any time. */
+    /** Returns true for an action that runs on the operation thread. At most one such action runs at a time. */
     public boolean isLong() {
         return isLong;
     }

@@ -1,4 +1,4 @@
 package io.quorate.agent.decision;
 
-/** What the node's book says: the rule that won, and the action. */
+/** The result of evaluating the node's rule table: the ID and description of the matching rule, and its action. */
 public record NodeDecision(String ruleId, String sentence, NodeAction action) {}

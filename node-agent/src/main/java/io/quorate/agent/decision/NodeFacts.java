@@ -3,14 +3,14 @@ package io.quorate.agent.decision;
 import io.quorate.agent.observation.ServerRequest;
 
 /**
- * The decisive facts of one node at one moment, each reduced to the few cases that a rule may depend on. The whole space is small
- * enough to be searched: {@code NodeRulesExhaustiveTest} does.
+ * The inputs to one node's rules at one moment, each reduced to the few cases that a rule may depend on. The state
+ * space is small enough for {@code NodeRulesExhaustiveTest} to search it completely.
  *
- * @param guard state of the guard process
- * @param work whether a long operation is under way
- * @param lineage how this node's WAL relates to the line of the promoted holder
- * @param order what an operator has asked of this node's server
- * @param others whatever else is so
+ * @param guard the state of the guard process
+ * @param work whether a long operation is running
+ * @param lineage how this node's WAL relates to the timeline history of the current primary
+ * @param order the pending operator request for this node's server
+ * @param others the remaining boolean facts
  */
 public record NodeFacts(
         Standing standing,
@@ -29,42 +29,50 @@ public record NodeFacts(
     }
 
     /**
-     * A holder renews only while its server answers or makes progress, or is known to be down, or an operation with a deadline starts, stops or replaces
-     * it. A primary that gets nothing onto its disk is of no use meanwhile either, and the operation may itself hang on that disk.
+     * Returns true if the server's state allows renewing the lease. That is the case while the server responds, makes
+     * progress or is known to be down, and while an operation with a deadline is starting, stopping or replacing it. A
+     * primary that cannot write to its disk does not qualify even during an operation, because it is of no use and the
+     * operation may hang on the same disk.
      */
     boolean answers() {
         return switch (server) {
             case SILENT, HUNG, DISPLACED -> work == Work.BUSY;
             case STALLED, FOREIGN -> false;
-            // It could not be promoted: the lease is somebody else's soon.
+            // This server cannot be promoted, so another node should get the lease soon.
             case REFUSING -> work == Work.BUSY;
             case REFUSING_PRIMARY, SLOW_PRIMARY, SLOW_STANDBY -> true;
             case NO_DATA, UNFINISHED, DOWN, STARTING, STANDBY, PRIMARY -> true;
         };
     }
 
-    /** It was seen to have left recovery, or may have where nobody looks after it any more. */
+    /**
+     * Returns true if the server was seen to have left recovery, or runs in a displaced directory where it may have
+     * done so unobserved.
+     */
     boolean isWritable() {
         return isPrimary() || server == Server.STALLED || server == Server.DISPLACED;
     }
 
-    /** It has left recovery, whether it lets the agent in or not. */
+    /** Returns true if the server has left recovery, whether or not it accepts the agent's connections. */
     boolean isPrimary() {
         return server == Server.PRIMARY || server == Server.REFUSING_PRIMARY || server == Server.SLOW_PRIMARY;
     }
 
-    /** The cluster is paused for all that this node knows: a resting guard says so to an agent that has not been told yet. */
+    /**
+     * Returns true if the cluster is paused as far as this node knows. Until the Raft log has caught up, a suspended
+     * guard indicates the pause.
+     */
     boolean isLeftAlone() {
         return is(Fact.PAUSED) || (standing == Standing.NOT_TOLD_SAFE && guard == Guard.PAUSED);
     }
 
-    /** No process of the data directory can write, now or when it wakes up. */
+    /** Returns true if no process in the data directory can write, either now or when it becomes responsive again. */
     boolean isReadOnly() {
         boolean isReadOnlyNow = switch (server) {
             case NO_DATA, UNFINISHED, FOREIGN, DOWN -> true;
             case STANDBY -> is(Fact.FENCE_STANDS);
             case STARTING, SILENT, HUNG, DISPLACED, REFUSING, REFUSING_PRIMARY, STALLED, PRIMARY -> false;
-            // An old answer proves nothing: the standby may have been promoted since.
+            // An old response proves nothing, because the standby may have been promoted since.
             case SLOW_STANDBY, SLOW_PRIMARY -> false;
         };
         return isReadOnlyNow && !isOperating();
@@ -74,34 +82,40 @@ public record NodeFacts(
         return work == Work.BUSY || work == Work.TENDING;
     }
 
-    /** There is no directory that a server could be started in. */
+    /** Returns true if there is no complete data directory in which a server could be started. */
     boolean isBare() {
         return server == Server.NO_DATA || server == Server.UNFINISHED;
     }
 
-    /** What stands in the data directory's place is somebody else's, or another cluster's. */
+    /** Returns true if the data directory is not managed by this agent or belongs to another cluster. */
     boolean isForeign() {
         return server == Server.FOREIGN || identity == Identity.FOREIGN;
     }
 
-    /** Whatever writes there writes into a database that is not the cluster's, or not any more. */
+    /**
+     * Returns true if the data directory's system identifier is not the cluster's current one, so that any write would
+     * go to the wrong database.
+     */
     boolean isOfOtherSystem() {
         return identity == Identity.FOREIGN || identity == Identity.FORMER;
     }
 
-    /** This node cannot be primary in this epoch. */
+    /** Returns true if this node cannot be primary in this epoch. */
     boolean isHopeless() {
         return is(Fact.FAILED) || isForeign() || isOfOtherSystem() || (isBare() && identity != Identity.NONE_RECORDED);
     }
 
-    /** It has to replace what it holds, and must not while that is relied on. */
+    /**
+     * Returns true if this node must replace its data but has to wait, because the cluster still relies on that data
+     * for elections.
+     */
     public boolean waitsToLeave() {
         return is(Fact.COUNTED)
                 && is(Fact.PRIMARY_UP)
                 && (isBare() || is(Fact.DATA_UNUSABLE) || !canGoOn() || order == ServerRequest.REINIT);
     }
 
-    /** It is not known that what it holds must be replaced. */
+    /** Returns true unless this node's WAL is known to require a rewind or a clone. */
     private boolean canGoOn() {
         return switch (lineage) {
             case NOT_TOLD, IN_LINE -> true;
@@ -109,32 +123,44 @@ public record NodeFacts(
         };
     }
 
-    /** Whose lease it is, and what this node's own clock says of it. */
+    /** Describes which node holds the lease and, if this node does, whether the lease is valid by this node's clock. */
     public enum Standing {
-        /** The log has not caught up since this agent started, and no deadline of an earlier agent lies ahead. */
+        /**
+         * The Raft log has not caught up since this agent started, and no lease deadline from an earlier agent is still
+         * in the future.
+         */
         NOT_TOLD,
-        /** The log has not caught up since this agent started; the guard still holds a deadline that an earlier agent had earned. */
+        /**
+         * The Raft log has not caught up since this agent started, but the guard still has a valid lease deadline from
+         * an earlier agent.
+         */
         NOT_TOLD_SAFE,
-        /** No cluster yet. */
+        /** The cluster has not been created yet. */
         NOT_FOUNDED,
-        /** There is a cluster, and this node has been taken out of it. */
+        /** This node has been removed from the cluster. */
         NO_MEMBER,
-        /** Nobody holds a lease. */
+        /** No node holds the lease. */
         VACANT,
-        /** Another node holds it. */
+        /** Another node holds the lease. */
         OTHERS,
-        /** Recorded as this node's, and no renewal has been answered yet: worth nothing. */
+        /** The lease was granted to this node, but no renewal has been confirmed yet, so it cannot be used. */
         MINE_NEW,
-        /** This node's, and the deadline lies ahead. */
+        /** This node holds the lease, and its deadline has not passed. */
         MINE_SAFE,
-        /** This node's for all it knows, and the deadline has passed. */
+        /** This node holds the lease as far as it knows, but its deadline has passed. */
         MINE_PASSED,
-        /** This node's, and the cluster is paused: nobody may expire or grant, so it needs no renewal. */
+        /**
+         * This node holds the lease and the cluster is paused. The lease cannot be expired or granted, so it needs no
+         * renewal.
+         */
         MINE_PAUSED,
-        /** This node's, and a resume waits for a renewal that names it. */
+        /** This node holds the lease, and the cluster is waiting for a renewal with the resume number. */
         MINE_RESUMING;
 
-        /** The right to write exists: by the node's own clock, or because nobody can take it away. */
+        /**
+         * Returns true if this node may accept writes, because the lease is valid by its own clock or cannot be taken
+         * away.
+         */
         public boolean mayWrite() {
             return this == MINE_SAFE || this == MINE_PAUSED || this == MINE_RESUMING || this == NOT_TOLD_SAFE;
         }
@@ -143,7 +169,7 @@ public record NodeFacts(
             return isTold() && (mayWrite() || this == MINE_NEW || this == MINE_PASSED);
         }
 
-        /** Renewals keep it, or give it its first worth. */
+        /** Returns true if the lease needs renewals, either to keep it or to make it usable for the first time. */
         public boolean renews() {
             return this == MINE_NEW || this == MINE_SAFE || this == MINE_PASSED;
         }
@@ -153,36 +179,39 @@ public record NodeFacts(
         }
     }
 
-    /** Data directory and server in one: what can be done next. */
+    /** The combined state of the data directory and the PostgreSQL server, which determines what can be done next. */
     public enum Server {
         NO_DATA,
-        /** A clone, rewind or initdb has not ended. */
+        /** A clone, rewind or initdb has not finished. */
         UNFINISHED,
-        /** What stands there is not the cluster's, or not yet, whatever runs in it. */
+        /**
+         * The data directory does not belong to the cluster, or has not been adopted yet, whether or not a server is
+         * running in it.
+         */
         FOREIGN,
         DOWN,
         STARTING,
-        /** Does not answer, and has not for long. */
+        /** The server does not respond, but has not yet exceeded the timeout. */
         SILENT,
-        /** Has not answered, come up, or got a write onto its disk for longer than it is given. */
+        /** The server has exceeded the timeout for responding, starting up or writing to its disk. */
         HUNG,
-        /** Runs in a directory that was renamed, removed or covered. */
+        /** The server runs in a directory that was renamed, removed or hidden by a mount. */
         DISPLACED,
-        /** Lives, lets the agent not in, and has not left recovery for all that is known. */
+        /** The server is running, rejects the agent's connections, and is still in recovery as far as is known. */
         REFUSING,
-        /** Lives, lets the agent not in, and accepts writes. */
+        /** The server is running, rejects the agent's connections, and accepts writes. */
         REFUSING_PRIMARY,
-        /** Was last seen in recovery, answers late, and makes progress. */
+        /** The server was last seen in recovery and responds slowly, but is making progress. */
         SLOW_STANDBY,
-        /** Accepts writes, answers late, and makes progress. */
+        /** The server accepts writes and responds slowly, but is making progress. */
         SLOW_PRIMARY,
         STANDBY,
-        /** Accepts writes, and gets none of them onto its disk. */
+        /** The server accepts writes, but none of them reach its disk. */
         STALLED,
         PRIMARY
     }
 
-    /** See {@link io.quorate.agent.observation.GuardView}. */
+    /** The state of the guard process. See {@link io.quorate.agent.observation.GuardView}. */
     public enum Guard {
         DEAD,
         IDLE,
@@ -190,49 +219,54 @@ public record NodeFacts(
         PAUSED
     }
 
-    /** See {@link io.quorate.agent.observation.RenewalView}. */
+    /** The state of the next lease renewal. See {@link io.quorate.agent.observation.RenewalView}. */
     public enum Renewal {
         NOT_DUE,
         DUE,
         IN_FLIGHT
     }
 
-    /** Whether something long is going on. */
+    /** Indicates whether a long operation is running. */
     public enum Work {
         IDLE,
-        /** The server is started, stopped, promoted or replaced: it may be silent meanwhile. */
+        /**
+         * An operation is starting, stopping, promoting or replacing the server, which may be unresponsive meanwhile.
+         */
         BUSY,
-        /** Something is done for a server that goes on: it has to answer as at any other time. */
+        /** An operation is working on a running server, which must keep responding as usual. */
         TENDING,
-        /** The last operation failed a moment ago. */
+        /** The last operation failed recently, and the next one is delayed. */
         BACKING_OFF
     }
 
-    /** The local data's system identifier against the recorded one. */
+    /** The result of comparing the data directory's system identifier with the cluster's recorded one. */
     public enum Identity {
         NONE_RECORDED,
         SAME,
-        /** That of the cluster before an upgrade of PostgreSQL. */
+        /** The system identifier is one that the cluster had before a PostgreSQL upgrade. */
         FORMER,
         FOREIGN
     }
 
-    /** Where a standby's receiver is pointed. */
+    /** The upstream server of a standby's WAL receiver. */
     public enum Receiver {
         CUT,
-        /** At the promoted holder, with success or without. */
+        /** The WAL receiver is configured for the current primary, whether or not it is connected. */
         AT_PRIMARY,
-        /** At a node that is not the promoted holder. */
+        /** The WAL receiver is configured for a node other than the current primary. */
         ELSEWHERE
     }
 
-    /** See {@link LineageReading}. */
+    /** The relation of this node's WAL to the primary's timeline history. See {@link LineageReading}. */
     public enum Lineage {
-        /** No promoted holder, or neither the log nor the primary has told yet. */
+        /** There is no promoted lease holder, or neither the Raft log nor the primary has provided the answer yet. */
         NOT_TOLD,
         IN_LINE,
         DIVERGED,
-        /** In line, and the primary has removed WAL that this node lacks. */
+        /**
+         * The WAL is part of the primary's timeline history, but the primary has removed WAL that this node still
+         * needs.
+         */
         WAL_GONE
     }
 }

@@ -17,34 +17,45 @@ import io.quorate.consensus.model.Promotion;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Reduces what a node sees to the facts that its rules depend on. */
+/** Reduces a node's view to the facts that its rules depend on. */
 public final class NodeFactsReader {
-    /** A server that has not answered, or has not got a write onto its disk, for this long counts as hung. */
+    /** A server that has not responded, or has not completed a write to its disk, for this long is considered hung. */
     public static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
 
     /**
-     * Processes whose postmaster has gone end by themselves within this time, unless they are in the midst of a statement. Those would go on for as
-     * long as that takes, and nobody can take over before they have ended.
+     * Backends whose postmaster has died exit by themselves within this time, unless they are executing a statement.
+     * Those would run until the statement finishes, and no other node can take over before they have exited.
      */
     static final Duration LONGEST_ORPHANS = Duration.ofMillis(50);
 
     /**
-     * A holder's server that is still on its way up after this time, outside of an operation, counts as hung: while it holds the
-     * lease nobody else can take over. Crash recovery from a checkpoint of a few minutes ago takes seconds, at worst some tens of
-     * them; what needs longer is started once more, in an operation that has minutes, and if that fails the lease is given back. A
-     * standby keeps nobody waiting, and has as long as it needs.
+     * The lease holder's server is considered hung if it is still starting after this time outside of an operation,
+     * because no other node can take over while it holds the lease. Crash recovery from a recent checkpoint takes
+     * seconds, or at worst tens of seconds. A server that needs longer is started once more in an operation with a
+     * deadline of several minutes, and if that fails, the lease is released. A standby has no such limit, because
+     * nothing waits for it.
      */
     public static final Duration LONGEST_START = Duration.ofMinutes(1);
 
-    /** When a standby has neither streamed from a primary that is up nor got on for this long, that one is asked why. */
+    /**
+     * If a standby has neither streamed from a running primary nor made progress for this long, it queries the primary
+     * for the reason.
+     */
     public static final Duration LONGEST_WITHOUT_STREAM = Duration.ofSeconds(10);
 
-    /** The same for one that demands TLS of a primary that has none any more: to ask puts that right. */
+    /**
+     * The shorter delay for a standby that requires TLS from a primary that no longer offers it. The query corrects the
+     * standby's configuration.
+     */
     static final Duration LONGEST_WITHOUT_TLS = Duration.ofSeconds(1);
 
     private NodeFactsReader() {}
 
-    /** @param sync what the node has to do about its standbys, as a primary */
+    /**
+     * Returns the facts for the given view.
+     *
+     * @param sync the pending changes to the synchronous standbys, if this node is primary
+     */
     public static NodeFacts read(NodeView view, SyncWork sync) {
         Standing standing = standing(view);
         Optional<Promotion> primary = view.state().primary();
@@ -63,7 +74,8 @@ public final class NodeFactsReader {
 
     private static Standing standing(NodeView view) {
         if (!view.isCaughtUp()) {
-            // A guard rests only while this node's lease is paused, and is armed before a resume can end that.
+            // A guard is suspended only while this node holds the lease in a paused cluster, and it is armed again
+            // before a resume can complete.
             boolean isHeld = view.lease().isSafe() || view.guard() == GuardView.PAUSED;
             return isHeld ? Standing.NOT_TOLD_SAFE : Standing.NOT_TOLD;
         }
@@ -86,7 +98,10 @@ public final class NodeFactsReader {
         };
     }
 
-    /** With a deadline, the renewal that ends the resume may have been applied without this node's knowledge. */
+    /**
+     * Returns the lease state while the cluster is resuming. If this node has a deadline, that deadline applies,
+     * because the renewal that completes the resume may have been applied without this node's knowledge.
+     */
     private static Standing resuming(NodeView view) {
         boolean hasPassed = view.lease().hasDeadline() && !view.lease().isSafe();
         return hasPassed ? Standing.MINE_PASSED : Standing.MINE_RESUMING;
@@ -113,7 +128,8 @@ public final class NodeFactsReader {
             case UNRESPONSIVE -> outlivesItsPostmaster(view) ? Server.HUNG : silentAs(Server.SILENT, view);
             case DISPLACED -> Server.DISPLACED;
             case FOREIGN -> Server.FOREIGN;
-            // Clients wait for its promise or its promotion. A restart disconnects the readers that keep it busy.
+            // Clients are waiting for this standby's promise or promotion. A restart disconnects the readers that keep
+            // it busy.
             case SLOW_STANDBY ->
                 standing == Standing.VACANT || standing.isMine()
                         ? silentAs(Server.SLOW_STANDBY, view)
@@ -124,7 +140,10 @@ public final class NodeFactsReader {
         };
     }
 
-    /** An agent that was killed during a rewind may have left the server running. Only resuming the rewind supervises that recovery and ends it. */
+    /**
+     * Returns true if the server is still running the recovery of an interrupted rewind, which a killed agent may have
+     * left behind. Only resuming the rewind supervises and finishes that recovery.
+     */
     static boolean isRecoveringFromRewind(NodeView view) {
         ServerObservation seen = view.server();
         return view.memory().canResumeRewind()
@@ -192,7 +211,8 @@ public final class NodeFactsReader {
         if (view.server().receiver().isCut()) {
             return Receiver.CUT;
         }
-        // By the name of an older epoch it would stream, and never count.
+        // The epoch must match too. With the application name of an older epoch, the standby would stream but never
+        // count as synchronous.
         boolean isAtPrimary = view.server().receiver().upstream().equals(primary.map(Promotion::holder))
                 && primary.map(Promotion::epoch)
                         .equals(Optional.of(view.server().epoch()));

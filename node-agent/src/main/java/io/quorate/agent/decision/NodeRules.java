@@ -9,26 +9,30 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The book of every node about itself: the first rule that holds wins. The order is the policy: first what keeps two nodes from
- * writing, then what keeps the lease, then, one at a time, the long operations.
+ * The rule table that every node applies to itself. The first matching rule wins, so the order defines the policy:
+ * first the rules that prevent two nodes from writing, then those that keep the lease, and then the long operations,
+ * one at a time.
  */
 public final class NodeRules {
     private static final NodeRule BUSY = new NodeRule(
             "N20",
-            "an operation is under way, or the last one failed a moment ago: wait",
+            "an operation is running, or the last one failed recently: wait",
             facts -> facts.work() != Work.IDLE,
             NodeAction.WAIT);
-    /** Clients would wait for commits that nobody confirms, and read what may be out of date. */
+    /** Without this rule, clients would wait for commits that no standby confirms, and could read stale data. */
     private static final NodeRule UNHEARD = new NodeRule(
             "N64",
-            "nobody answers this primary, and the others may be choosing the next: keep clients out",
+            "no other node responds to this primary, and the others may be electing a new one: reject client connections",
             facts -> facts.is(Fact.UNHEARD) && facts.server() == Server.PRIMARY && facts.is(Fact.ADMITS_CLIENTS),
             NodeAction.REFUSE_CLIENTS);
 
-    /** Also in a pause, which may begin right after the doubt: the primary would be without its standbys. */
+    /**
+     * This rule also applies while the cluster is paused. A pause may start right after the suspicion, and the primary
+     * would otherwise be left without its standbys.
+     */
     private static final NodeRule DOUBT_IS_OVER = new NodeRule(
             "N65",
-            "a renewal has ended the doubt in which this node promised: follow the holder again",
+            "a lease renewal has cleared the suspicion during which this node made its promise: follow the lease holder again",
             facts -> facts.is(Fact.PROMISE_VOID)
                     && facts.server() == Server.STANDBY
                     && facts.identity() == Identity.SAME
@@ -38,19 +42,22 @@ public final class NodeRules {
             NodeAction.FOLLOW);
 
     private static final NodeRule PAUSED = new NodeRule(
-            "N21", "the cluster is paused: leave the server as it is", facts -> facts.is(Fact.PAUSED), NodeAction.WAIT);
+            "N21", "the cluster is paused: leave PostgreSQL unchanged", facts -> facts.is(Fact.PAUSED), NodeAction.WAIT);
 
     private static final NodeRule RELEASED = new NodeRule(
             "N61",
-            "the cluster is being released, or was: begin nothing else",
+            "the cluster is being detached or has been detached: start no other operation",
             facts -> facts.is(Fact.GIVEN_BACK) || facts.is(Fact.RELEASED),
             NodeAction.WAIT);
 
-    /** Also in a pause: without them a primary would wait for standbys that are gone, or keep its clients out. */
+    /**
+     * These rules also apply while the cluster is paused. Without them, a primary would wait for standbys that are
+     * gone, or would keep rejecting clients.
+     */
     private static final List<NodeRule> DURABILITY = List.of(
             new NodeRule(
                     "N22",
-                    "whom the primary's commits wait for, or what is recorded of it, has to change: take the next safe step",
+                    "the synchronous standbys, or their record in the Raft log, must change: take the next safe step",
                     facts -> facts.standing().mayWrite()
                             && facts.server() == Server.PRIMARY
                             && facts.is(Fact.PROMOTION_RECORDED)
@@ -59,7 +66,7 @@ public final class NodeRules {
                     NodeAction.KEEP_SYNC),
             new NodeRule(
                     "N24",
-                    "the epoch is established, and enough standbys hold what the server recovered: let clients in",
+                    "the epoch is established, and enough standbys have confirmed the recovered WAL: accept client connections",
                     facts -> facts.standing().mayWrite()
                             && facts.server() == Server.PRIMARY
                             && !facts.is(Fact.ADMITS_CLIENTS)
@@ -69,18 +76,21 @@ public final class NodeRules {
                             && !facts.is(Fact.HANDOVER_ASKED),
                     NodeAction.ADMIT_CLIENTS));
 
-    /** Also in a pause: it leaves the server as it is. */
+    /** This rule also applies while the cluster is paused, because a reload does not start or stop the server. */
     private static final NodeRule RELOAD = new NodeRule(
             "N25",
-            "an operator asked the server to read its configuration again",
+            "an operator requested a configuration reload: reload PostgreSQL",
             facts -> facts.order() == ServerRequest.RELOAD && (facts.isPrimary() || facts.server() == Server.STANDBY),
             NodeAction.RELOAD);
 
-    /** The fence stays whatever the operator does, so that no start of his opens a second primary. */
+    /**
+     * The fence is maintained even in maintenance mode, so that an operator who starts the server cannot create a
+     * second primary.
+     */
     private static final List<NodeRule> MAINTENANCE = List.of(
             new NodeRule(
                     "N26",
-                    "this node is in maintenance and its standing fence does not stand: put it back",
+                    "this node is in maintenance mode, and the fence is missing from its data directory: restore the fence",
                     facts -> facts.is(Fact.IN_MAINTENANCE)
                             && (facts.server() == Server.STANDBY || facts.server() == Server.DOWN)
                             && facts.identity() == Identity.SAME
@@ -88,12 +98,12 @@ public final class NodeRules {
                     NodeAction.RESTORE_FENCE),
             new NodeRule(
                     "N27",
-                    "this node is in maintenance: leave the server to the operator",
+                    "this node is in maintenance mode: leave PostgreSQL to the operator",
                     facts -> facts.is(Fact.IN_MAINTENANCE),
                     NodeAction.WAIT));
 
     private static final NodeRule LAST =
-            new NodeRule("N99", "nothing needs to be done", facts -> true, NodeAction.WAIT);
+            new NodeRule("N99", "no action is needed", facts -> true, NodeAction.WAIT);
 
     private static final List<NodeRule> BOOK = Stream.of(
                     SafetyRules.RULES,
@@ -110,12 +120,12 @@ public final class NodeRules {
 
     private NodeRules() {}
 
-    /** The rules in their order. */
+    /** Returns the rules in evaluation order. */
     public static List<NodeRule> rules() {
         return BOOK;
     }
 
-    /** What to do now. The last rule always holds. */
+    /** Returns the decision of the first matching rule. The last rule always matches. */
     public static NodeDecision decide(NodeFacts facts) {
         for (NodeRule rule : BOOK) {
             if (rule.holds().test(facts)) {

@@ -3,12 +3,12 @@ package io.quorate.agent.decision;
 import io.quorate.common.Hint;
 
 /**
- * One thing that speaks against a member as the next primary, in all the words that there are for it.
+ * One reason why a member cannot become the next primary, with its texts for logs and for operators.
  *
- * @param what follows the member's name in logs and decisions; stays the same as long as the thing lasts
- * @param reason for operators, a sentence with figures
- * @param way out of it, a sentence; empty when the reason says it, or there is none
- * @param isWaivable an operator who names the member passes over it
+ * @param what a phrase that follows the member's name in logs and events; it does not change while the obstacle lasts
+ * @param reason a sentence for operators, with the current values
+ * @param way a hint on how to remove the obstacle; empty if the reason already contains one, or there is none
+ * @param isWaivable true if a manual failover to the member overrides this obstacle
  */
 public record Obstacle(String what, String reason, Hint way, boolean isWaivable) {
     static Obstacle firm(String what, String reason) {
@@ -23,7 +23,7 @@ public record Obstacle(String what, String reason, Hint way, boolean isWaivable)
         return new Obstacle(what, reason, out, isWaivable);
     }
 
-    /** Reason and way in one. */
+    /** Returns the reason followed by the hint. */
     public String sentence() {
         return way.text().isEmpty() ? reason : reason + "; " + way.text();
     }

@@ -4,14 +4,17 @@ import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.command.Promise;
 import java.util.Optional;
 
-/** What a judgement about the next primary rests on: the promises of a vacancy, or those that a vacancy would bring. */
+/**
+ * Supplies the promises on which the choice of the next primary is based: either those of an actual election, or
+ * predicted ones.
+ */
 interface PromiseSource {
-    /** Of a node that was heard a moment ago. */
+    /** Returns the promise of a node that has reported its status recently, if it has one. */
     Optional<Promise> promise(NodeStatus status);
 
-    /** Why there is none. */
+    /** Returns the reason why the node has no promise. */
     Obstacle missing(NodeStatus status);
 
-    /** Introduces the nodes whose promises there are. */
+    /** Returns the phrase that precedes the list of promising nodes in messages. */
     String introduction();
 }

@@ -7,30 +7,34 @@ import io.quorate.agent.decision.NodeFacts.Work;
 import java.util.List;
 
 /**
- * What keeps two nodes from writing, and a node that is being stopped from beginning anything: first in the book, whatever else goes on. A pause leaves a server alone that only needs help
- * (N03, N05, N07), and maintenance one that hangs (N03); one that must not write, or writes into another cluster's data, is ended in a pause as well (N02, N04).
- * All of them are about servers that an agent of this node has started, or whose data were the cluster's: any other is {@link Server#FOREIGN}.
+ * The rules that prevent two nodes from writing, and that prevent a stopping node from starting new work. They come
+ * first in the rule table and take precedence over everything else.
+ *
+ * <p>While the cluster is paused, a server that is merely unhealthy is not killed (N03, N05, N07), and neither is a
+ * hung server in maintenance mode (N03). A server that must not write, or that writes to another cluster's data, is
+ * killed even during a pause (N02, N04). These rules apply only to servers that an agent of this node has started or
+ * whose data belonged to the cluster; any other server is {@link Server#FOREIGN}.
  */
 final class SafetyRules {
     static final List<NodeRule> RULES = List.of(
             new NodeRule(
                     "N01",
-                    "the Raft server in this process is dead: fence, and leave to be started again",
+                    "the Raft server in this process has failed, so the agent must be restarted: fence PostgreSQL and exit",
                     facts -> facts.is(Fact.LOG_DEAD),
                     NodeAction.FENCE_AND_EXIT),
             new NodeRule(
                     "N18",
-                    "the server's data directory was renamed, removed or covered: end it, unless in a pause",
+                    "the data directory was renamed, removed or hidden by a mount: kill PostgreSQL, unless the cluster is paused",
                     facts -> facts.server() == Server.DISPLACED && facts.work() != Work.BUSY && !facts.isLeftAlone(),
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N02",
-                    "the server accepts writes without a lease that is safe: end it at once",
+                    "PostgreSQL accepts writes without a valid lease: kill it immediately",
                     facts -> facts.isWritable() && !facts.standing().mayWrite(),
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N03",
-                    "the server has not answered, come up or written for longer than it is given: end it, unless in a pause or in maintenance",
+                    "PostgreSQL has exceeded the timeout for responding, starting up or writing to disk: kill it, unless the cluster is paused or the node is in maintenance mode",
                     facts -> facts.server() == Server.HUNG
                             && facts.work() != Work.BUSY
                             && !facts.isLeftAlone()
@@ -38,12 +42,12 @@ final class SafetyRules {
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N04",
-                    "the server accepts writes and its data is not this cluster's: end it at once",
+                    "PostgreSQL accepts writes, but its data does not belong to this cluster: kill it immediately",
                     facts -> facts.isWritable() && facts.isOfOtherSystem(),
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N05",
-                    "the server accepts writes and its promotion is not recorded: end it, and promote it again, unless in a pause",
+                    "PostgreSQL accepts writes, but its promotion is not recorded in the Raft log: kill it and promote it again, unless the cluster is paused",
                     facts -> facts.isPrimary()
                             && !facts.is(Fact.PROMOTION_RECORDED)
                             && facts.standing().isTold()
@@ -52,7 +56,7 @@ final class SafetyRules {
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N06",
-                    "the server accepts writes and the standing fence does not stand: end it, a start must not open it",
+                    "PostgreSQL accepts writes, but the fence is missing from its data directory: kill it, because a restart must not make it writable",
                     facts -> facts.isPrimary()
                             && !facts.is(Fact.FENCE_STANDS)
                             && !facts.isOperating()
@@ -60,7 +64,7 @@ final class SafetyRules {
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N07",
-                    "the cluster is paused and the standing fence of its primary does not stand: put it back under it",
+                    "the cluster is paused, and the fence is missing from the primary's data directory: restore the fence while the server keeps running",
                     facts -> facts.isPrimary()
                             && !facts.is(Fact.FENCE_STANDS)
                             && facts.work() == Work.IDLE
@@ -68,12 +72,12 @@ final class SafetyRules {
                     NodeAction.RESTORE_FENCE),
             new NodeRule(
                     "N19",
-                    "somebody has this node stopped: hand over if another node can take over, and stop the server in order",
+                    "an operator is stopping this node: switch over if another node can take over, and shut down PostgreSQL cleanly",
                     facts -> facts.is(Fact.STOPPING) && facts.work() == Work.IDLE,
                     NodeAction.STOP),
             new NodeRule(
                     "N28",
-                    "the local data is not this cluster's, and a guard would end whatever runs there: have it leave",
+                    "the data directory does not belong to this cluster, and a guard would kill any server in it: stop the guard",
                     facts -> facts.server() == Server.FOREIGN
                             && facts.guard() != Guard.DEAD
                             && facts.standing().isTold()
@@ -81,7 +85,7 @@ final class SafetyRules {
                     NodeAction.DISMISS_GUARD),
             new NodeRule(
                     "N08",
-                    "this node was taken out of the cluster: end its server",
+                    "this node was removed from the cluster: kill PostgreSQL",
                     facts -> facts.standing() == Standing.NO_MEMBER
                             && !facts.isBare()
                             && facts.server() != Server.DOWN
@@ -89,7 +93,7 @@ final class SafetyRules {
                     NodeAction.END_AT_ONCE),
             new NodeRule(
                     "N17",
-                    "this node was taken out of the cluster: go on voting until the others have let it go",
+                    "this node was removed from the cluster: keep voting until it has been removed from the Raft group",
                     facts -> facts.standing() == Standing.NO_MEMBER,
                     NodeAction.WAIT));
 

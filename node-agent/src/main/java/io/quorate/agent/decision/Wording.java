@@ -6,7 +6,7 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** How quantities are written for people. */
+/** Formats durations, lists and enum values for messages to operators. */
 public final class Wording {
     private static final long MILLIS_PER_SECOND = 1000;
 

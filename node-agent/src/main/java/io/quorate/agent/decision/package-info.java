@@ -1,9 +1,10 @@
 /**
- * The rule books: what should be done now. Policy only, values in and values out.
+ * Contains the rule tables that decide what to do next. The package is pure policy: it takes values and returns values.
  *
- * <p>Two flat lists of named rules, of which the first that matches wins: {@link io.quorate.agent.decision.NodeRules} for a node
- * about itself and {@link io.quorate.agent.decision.ClusterRules} for the coordinator about the cluster. No clock, thread, IO or
- * logging may be named here. The printed form is {@code node-agent/rules.md}.
+ * <p>There are two flat lists of named rules, in which the first match wins.
+ * {@link io.quorate.agent.decision.NodeRules} holds the rules that a node applies to itself, and
+ * {@link io.quorate.agent.decision.ClusterRules} holds the coordinator's rules for the cluster. The code must not use
+ * clocks, threads, I/O or logging. The rules are listed in {@code node-agent/rules.md}.
  */
 @NullMarked
 package io.quorate.agent.decision;

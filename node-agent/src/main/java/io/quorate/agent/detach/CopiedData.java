@@ -29,8 +29,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A copy of the cluster's data, made by a tool that copies every file: it has the fence, too, and every start of it would wait for WAL for ever.
- * Idempotent.
+ * Detaches a file-level copy of the cluster's data. The copy includes the standing fence, so a server started on it
+ * would wait for WAL forever. The operation is idempotent.
  */
 public final class CopiedData {
     private static final String START_OPTIONS = "postmaster.opts";
@@ -39,43 +39,49 @@ public final class CopiedData {
     private final Optional<Path> own;
     private final Path copy;
 
-    /** @param own the data directory of a node on this host, which is no copy */
+    /**
+     * Creates the operation for one copy.
+     *
+     * @param own the data directory of a node on this host, which must not be treated as a copy
+     */
     public CopiedData(Optional<Path> own, Path copy) {
         this.own = own;
         this.copy = copy.toAbsolutePath().normalize();
     }
 
-    /** Makes an ordinary data directory of it. Returns what was done, for people to read. */
+    /** Turns the copy into an ordinary data directory. Returns messages that describe what was done. */
     public ActionResult<List<String>> release() {
         try {
             requireCopy();
             return ActionResult.done(takeOff());
         } catch (OperationFailed e) {
-            return ActionResult.failed("release: " + e.getMessage());
+            return ActionResult.failed("detach: " + e.getMessage());
         } catch (IOException | UncheckedIOException e) {
-            return ActionResult.failed("release: " + e);
+            return ActionResult.failed("detach: " + e);
         }
     }
 
     private void requireCopy() throws IOException, OperationFailed {
         if (DataDirectoryLook.majorVersion(copy).isEmpty()) {
-            throw new OperationFailed(copy + " is no data directory of PostgreSQL: it has no PG_VERSION");
+            throw new OperationFailed(copy + " is not a PostgreSQL data directory: it has no PG_VERSION");
         }
         if (own.filter(Files::exists).isPresent() && Files.isSameFile(own.get(), copy)) {
             throw new OperationFailed(
-                    copy + " is no copy, but a node's own data: 'quorate-agent detach-data' gives them back");
+                    copy + " is a node's own data directory, not a copy; use 'quorate-agent detach-data' to detach it");
         }
         if (isOfNode()) {
-            throw new OperationFailed(copy + " is no copy, but the data of the node whose state is in "
-                    + state().orElseThrow() + ": 'quorate-agent detach-data' gives them back");
+            throw new OperationFailed(copy + " is not a copy, but the data directory of the node whose state directory is " + state().orElseThrow() + "; use 'quorate-agent detach-data' to detach it");
         }
         requireOwnLinks();
         if (!new DataDirectoryProcesses(copy).all().isEmpty()) {
-            throw new OperationFailed("a server runs in " + copy + ": stop it first");
+            throw new OperationFailed("a server is running in " + copy + "; stop it first");
         }
     }
 
-    /** A snapshot or rsync keeps links: the copy's server would write into the node's WAL and tables. */
+    /**
+     * Fails if the copy shares symbolic link targets with the node. A snapshot or rsync preserves links, so the copy's
+     * server would write to the node's WAL and tables.
+     */
     private void requireOwnLinks() throws IOException, OperationFailed {
         if (own.filter(Files::exists).isEmpty()) {
             return;
@@ -83,8 +89,7 @@ public final class CopiedData {
         Set<Path> shared = new TreeSet<>(linked(copy));
         shared.retainAll(linked(own.get()));
         if (!shared.isEmpty()) {
-            throw new OperationFailed(copy + " is no whole copy: its links lead to " + shared
-                    + ", where the node has its own data; copy these, too, and change the links");
+            throw new OperationFailed(copy + " is not a complete copy: its symbolic links point to " + shared + ", which the node itself uses; copy those directories too, and update the links");
         }
     }
 
@@ -102,7 +107,10 @@ public final class CopiedData {
         return places;
     }
 
-    /** Also where nobody knows the node's configuration: its last start names the state, and that knows these very files. */
+    /**
+     * Returns true if the directory is a node's own data directory. This needs no agent configuration: the options of
+     * the last start name the state directory, which identifies these exact files.
+     */
     private boolean isOfNode() throws IOException {
         Optional<Path> state = state();
         if (state.isEmpty()) {
@@ -124,25 +132,23 @@ public final class CopiedData {
     private List<String> takeOff() throws IOException {
         StandingFence fence = new StandingFence(copy);
         if (!fence.isMarked()) {
-            return List.of(copy + " has no fence of Quorate's: nothing was changed there");
+            return List.of(copy + " has no Quorate fence; nothing was changed");
         }
         List<String> done = new ArrayList<>();
         List<String> slots = new SlotFiles(copy, DurableFiles.ownedBy(FileOwner.of(copy))).dropNodes();
         if (!slots.isEmpty()) {
-            done.add("dropped the slots that kept WAL for the nodes of the cluster: " + String.join(", ", slots));
+            done.add("dropped the replication slots that retained WAL for the cluster's nodes: " + String.join(", ", slots));
         }
         List<Timeline> unused = new HistoryFiles(copy).removeOrphans(new Timeline(1));
         if (!unused.isEmpty()) {
             done.add("removed the empty history files of timelines " + unused);
         }
-        // Of the server that was copied: PostgreSQL would take it for the copy's.
+        // These files belong to the original server, and PostgreSQL would mistake them for the copy's.
         Files.deleteIfExists(copy.resolve("postmaster.pid"));
         Files.deleteIfExists(copy.resolve(START_OPTIONS));
         fence.removeForGood();
-        done.add("took the standing fence off " + copy + ": the next start is writable");
-        done.add("to recover to a time, or to the latest state, set restore_command, the target, archive_mode = off and"
-                + " hot_standby = off in its postgresql.conf, and create " + copy.resolve("recovery.signal")
-                + " before that");
+        done.add("removed the standing fence from " + copy + "; the next start accepts writes");
+        done.add("for point-in-time recovery, or recovery to the latest state, set restore_command, the recovery target, archive_mode = off and" + " hot_standby = off in the copy's postgresql.conf, and create " + copy.resolve("recovery.signal") + " before starting it");
         return done;
     }
 }

@@ -28,9 +28,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Gives a stopped data directory back: it then starts writable with its own configuration, without Quorate, and agents leave it alone. Whoever
- * asks for it must know that no other node of the cluster serves clients; nothing here can tell. The fence goes last. Until then the directory is
- * the cluster's, and all can be done again. Only while no agent runs.
+ * Detaches a stopped data directory from Quorate. It then starts writable with its own configuration, and agents no
+ * longer touch it. The caller must know that no other node of the cluster is serving clients, because this class cannot
+ * check that. The fence is removed last; until then the directory belongs to the cluster, and every step can be
+ * repeated. Must be used only while no agent is running.
  */
 public final class ReleaseData {
     private static final Duration GUARDS = Duration.ofSeconds(3);
@@ -39,7 +40,7 @@ public final class ReleaseData {
     private final Guard guards;
     private final ReleaseRecord record;
 
-    /** Either way. */
+    /** Performs either the detach or its undo. */
     @FunctionalInterface
     private interface Work {
         List<String> run(Deadline deadline) throws IOException, OperationFailed, InterruptedException;
@@ -51,20 +52,24 @@ public final class ReleaseData {
         this.record = new ReleaseRecord(on.files(), on.writer());
     }
 
-    /** Returns what was done, for people to read. Idempotent. */
+    /** Detaches the data directory, and returns messages that describe what was done. The operation is idempotent. */
     public ActionResult<List<String>> release(Duration deadline) {
         return settle(limit -> giveBack(limit, false), deadline);
     }
 
     /**
-     * The same, also where the owner has started a server before the fence was off. It goes on, and is read-only until it is started again. To be
-     * called when the cluster's own has stopped for good.
+     * Detaches the data directory even if the operator has started a server before the fence was removed. That server
+     * keeps running, and is read-only until it is restarted. Must be called only after the cluster's own server has
+     * stopped permanently.
      */
     public ActionResult<List<String>> releaseUnderServer(Duration deadline) {
         return settle(limit -> giveBack(limit, true), deadline);
     }
 
-    /** Puts the fence back, so that the next agent starts the data as the cluster's. Returns the same. */
+    /**
+     * Restores the fence, so that the next agent starts the data as the cluster's. Returns messages that describe what
+     * was done.
+     */
     public ActionResult<List<String>> undo(Duration deadline) {
         return settle(this::takeBack, deadline);
     }
@@ -73,12 +78,12 @@ public final class ReleaseData {
         try {
             return ActionResult.done(work.run(Deadline.in(deadline)));
         } catch (OperationFailed e) {
-            return ActionResult.failed("release: " + e.getMessage());
+            return ActionResult.failed("detach: " + e.getMessage());
         } catch (IOException | UncheckedIOException e) {
-            return ActionResult.failed("release: " + e);
+            return ActionResult.failed("detach: " + e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return ActionResult.failed("release: interrupted");
+            return ActionResult.failed("detach: interrupted");
         }
     }
 
@@ -87,16 +92,14 @@ public final class ReleaseData {
         requireData();
         if (Files.notExists(on.files().config())) {
             throw new OperationFailed(
-                    "this node has never had data of the cluster: 'quorate-agent adopt-check' tells how "
-                            + on.files().data() + " can become its own");
+                    "this node has never held the cluster's data; 'quorate-agent adopt-check' shows how " + on.files().data() + " can be adopted");
         }
         Optional<Long> clusters = DataDirectoryLook.clustersSystem(on.files());
         if (clusters.isPresent() && !clusters.equals(DataDirectoryLook.systemIdentifier(on.files()))) {
-            throw new OperationFailed(on.files().data() + " does not hold the cluster's database system, which is "
-                    + Long.toUnsignedString(clusters.get()));
+            throw new OperationFailed(on.files().data() + " does not contain the cluster's database system, whose system identifier is " + Long.toUnsignedString(clusters.get()));
         }
-        // Also where agents still take the data for the cluster's: earlier releases left them the record, and so does
-        // who removes the fence by hand.
+        // Go by the fence, even if agents still treat the data as the cluster's. Earlier Quorate versions left the
+        // incarnation record in place, and so does removing the fence manually.
         boolean isReleased = !on.fence().isMarked();
         if (isReleased) {
             requireUntouched(deadline);
@@ -105,25 +108,24 @@ public final class ReleaseData {
         if (isReleased) {
             record.takeBack();
         }
-        return List.of(on.files().data() + " is the cluster's again: start the agent");
+        return List.of(on.files().data() + " belongs to the cluster again; start the agent");
     }
 
-    /** What was written outside of the cluster lies on the timeline of its primary, where no node could tell it from the cluster's own writes. */
+    /**
+     * Fails if a server may have run on the data since the detach. Writes made outside the cluster are on the primary's
+     * timeline, where no node could distinguish them from the cluster's own writes.
+     */
     private void requireUntouched(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         if (record.isStillTrue()) {
             return;
         }
         Optional<String> then = record.checkpoint();
-        String what = "nobody knows what was written to " + on.files().data() + " without the cluster";
+        String what = "could not determine what was written to " + on.files().data() + " outside the cluster";
         if (then.isPresent()) {
             ControlData now = on.programs().controlData(on.files().data(), deadline);
-            what = on.files().data() + " was started since it was given back (last checkpoint then: " + then.get()
-                    + "; now: " + now.checkpoint() + ")";
+            what = "a server was started on " + on.files().data() + " after it was detached (last checkpoint then: " + then.get() + "; now: " + now.checkpoint() + ")";
         }
-        throw new OperationFailed(what
-                + ". No node could tell what was written there from the cluster's own writes. To have this node follow the primary,"
-                + " move the directory aside and start the agent. To keep what was written, found the cluster anew on this"
-                + " directory, with postgres.adopt set to true");
+        throw new OperationFailed(what + ". No node could distinguish those writes from the cluster's own. To make this node a standby of the primary," + " move the directory away and start the agent. To keep those writes, create the cluster again from this" + " directory, with postgres.adopt set to true");
     }
 
     private List<String> giveBack(Deadline deadline, boolean mayRun)
@@ -132,16 +134,16 @@ public final class ReleaseData {
             requireStopped(deadline);
         }
         List<String> done = new ArrayList<>();
-        // At their deadline they would end the next server, whoever starts it, and put the fence back.
+        // At their deadline the guards would kill the next server, regardless of who starts it, and restore the fence.
         if (guards.isThere()) {
-            done.add("ended the guards, with the deadline that they had");
+            done.add("stopped the guards and removed their deadline");
         }
         if (!guards.leave(GUARDS)) {
-            throw new OperationFailed("a guard does not end");
+            throw new OperationFailed("could not stop a guard process");
         }
         requireData();
         if (!on.fence().isMarked() && !on.incarnation().isOfThisDirectory()) {
-            done.add(on.files().data() + " has no fence of Quorate's: nothing was changed there");
+            done.add(on.files().data() + " has no Quorate fence; nothing was changed");
             return done;
         }
         requireWhole();
@@ -163,7 +165,10 @@ public final class ReleaseData {
         return done;
     }
 
-    /** 'pg_ctl restart' repeats it: the server would have the agent's configuration, and be taken for one that an agent has started. */
+    /**
+     * Deletes the options of the last start. Otherwise 'pg_ctl restart' would reuse the agent's configuration, and the
+     * server would be mistaken for one that an agent has started.
+     */
     private void forgetLastStart() throws IOException {
         Path options = on.files().data().resolve("postmaster.opts");
         if (DataDirectoryLook.isThere(options)
@@ -173,46 +178,44 @@ public final class ReleaseData {
         }
     }
 
-    /** While the record of their incarnation is there, the next agent takes the data for its own. */
+    /**
+     * Records the detach and removes the incarnation record. While that record exists, the next agent treats the data
+     * as its own.
+     */
     private void tellAgents(ControlData control) throws OperationFailed {
         try {
             if (on.fence().isMarked()) {
                 Optional<String> unused = on.incarnation().read();
                 record.write(control);
             } else {
-                // Somebody may have started them without it.
+                // A server may have been started on the data while the fence was missing.
                 record.forget();
             }
             on.incarnation().remove();
         } catch (IOException e) {
-            throw new OperationFailed("agents cannot be told to leave the data alone (" + e + "): have "
-                    + on.files().state() + " writable. Or copy the data to another place, and remove standby.signal and"
-                    + " recovery.signal from the copy");
+            throw new OperationFailed("could not record that agents must no longer use the data (" + e + "); make " + on.files().state() + " writable. Alternatively, copy the data to another directory, and remove standby.signal and" + " recovery.signal from the copy");
         }
     }
 
     private void requireStopped(Deadline deadline) throws OperationFailed, InterruptedException {
         if (!new ServerEnd(on).running(deadline).isEmpty()) {
             throw new OperationFailed(
-                    "a server runs in " + on.files().data() + ": stop the agent and the server first");
+                    "a server is running in " + on.files().data() + "; stop the agent and the server first");
         }
     }
 
     private void requireData() throws OperationFailed {
         if (DataDirectoryLook.majorVersion(on.files().data()).isEmpty()) {
             throw new OperationFailed(Staging.displaced(on.files())
-                    .map(place -> "a replacement of the data was interrupted, and has left them in " + place
-                            + ": start the agent once, which puts them in their place")
-                    .orElse(on.files().data() + " is no data directory of PostgreSQL: it has no PG_VERSION"));
+                    .map(place -> "a data replacement was interrupted, and left the data in " + place + "; start the agent once to move it back")
+                    .orElse(on.files().data() + " is not a PostgreSQL data directory: it has no PG_VERSION"));
         }
     }
 
     private void requireWhole() throws IOException, OperationFailed {
         DataDirectory state = DataDirectoryLook.state(on.files(), on.rejoin());
         if (state != DataDirectory.PRESENT) {
-            throw new OperationFailed("the data directory " + on.files().data() + " is " + state
-                    + on.rejoin().operation().map(name -> " (" + name + ")").orElse("")
-                    + ": it cannot be started by anybody; release another node's");
+            throw new OperationFailed("the data directory " + on.files().data() + " is " + state + on.rejoin().operation().map(name -> " (" + name + ")").orElse("") + ", so no server can be started on it; detach another node's data instead");
         }
     }
 
@@ -220,42 +223,39 @@ public final class ReleaseData {
         SlotFiles slots = new SlotFiles(on.files().data(), on.writer());
         List<String> dropped = slots.dropNodes();
         if (!dropped.isEmpty()) {
-            done.add("dropped the slots that kept WAL for the other nodes: " + String.join(", ", dropped));
+            done.add("dropped the replication slots that retained WAL for the other nodes: " + String.join(", ", dropped));
         }
     }
 
     private void tellSlots(List<String> done) throws IOException {
         for (String slot : new SlotFiles(on.files().data(), on.writer()).names()) {
-            done.add("the slot " + slot + " stays, and keeps WAL until its consumer has read it; if nobody does:"
-                    + " SELECT pg_drop_replication_slot('" + slot + "')");
+            done.add("replication slot " + slot + " is kept, and retains WAL until its consumer has read it; if it has no consumer, run" + " SELECT pg_drop_replication_slot('" + slot + "')");
         }
     }
 
-    /** They are there for the data's owner to read, and no more for a next founding. */
+    /**
+     * Renames the copy of the cluster-wide settings, so that the operator can still read it but a later bootstrap does
+     * not use it.
+     */
     private void setSettingsAside(List<String> done) throws IOException {
         Path copy = on.files().settingsCopy();
         if (Files.exists(copy)) {
             Path aside = Files.move(
                     copy, copy.resolveSibling(copy.getFileName() + ".released"), StandardCopyOption.REPLACE_EXISTING);
-            done.add("what 'clusterctl settings' showed for all nodes is in " + aside
-                    + ", and in force no more: take what the server still needs into its own configuration");
+            done.add("the cluster-wide settings from 'clusterctl settings' are saved in " + aside + " and no longer in effect; copy any that the server still needs into its own configuration");
         }
     }
 
     private void tellResult(ControlData control, List<String> done) {
-        done.add("took the standing fence off " + on.files().data()
-                + ": the next start is writable, on the timeline on which it was");
-        done.add("its configuration is postgresql.conf and pg_hba.conf in the data directory (or where your service"
-                + " keeps them); changes made under Quorate are in "
-                + on.settings().userConfig() + " and " + on.settings().userHba());
+        done.add("removed the standing fence from " + on.files().data() + "; the next start accepts writes, on the same timeline");
+        done.add("the server now uses postgresql.conf and pg_hba.conf in the data directory (or wherever your service" + " keeps them); changes made under Quorate are in " + on.settings().userConfig() + " and " + on.settings().userHba());
         boolean isDown = on.processes().all().isEmpty();
         if (isDown && !control.isShutDownAsPrimary()) {
-            done.add("it was not stopped as a primary (its state is '" + control.state()
-                    + "'): writes that only the last primary holds are not in it");
+            done.add("the server was not shut down as a primary (its state is '" + control.state() + "'), so it lacks any writes that only the last primary has");
         }
         if (!isDown) {
             done.add(
-                    "somebody has started the server meanwhile, behind the fence: it is read-only until it is started again");
+                    "a server was started while the fence was still in place; it is read-only until it is restarted");
         }
     }
 }

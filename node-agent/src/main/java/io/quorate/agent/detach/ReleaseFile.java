@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the next agent of this node has to know when the cluster has ended, since nobody may be left to tell it: the file {@code released} in the
- * state directory. Durable when written; one that cannot be understood is an IOException, never "not there".
+ * Reads and writes the file {@code released} in the state directory, which records that the cluster was detached. The
+ * next agent on this node needs it because no other node may be left to report that. Writes are durable. A file that
+ * cannot be parsed causes an IOException and is never treated as absent.
  */
 public final class ReleaseFile {
     private static final String HERE = "here";
@@ -29,11 +30,12 @@ public final class ReleaseFile {
     }
 
     /**
-     * The end of this node's cluster.
+     * The record that this node's cluster was detached.
      *
-     * @param holder whose data went back to their owner
-     * @param isHere this node is that one
-     * @param isDone nothing of the cluster runs here any more, and the owner's data have no fence
+     * @param holder the node whose data was handed back to the operator
+     * @param isHere true if that node is this node
+     * @param isDone true if nothing of the cluster runs on this node any more, and the fence has been removed from the
+     *     detached data
      */
     public record Note(NodeId holder, String requestedBy, boolean isHere, boolean isDone) {
 
@@ -42,7 +44,7 @@ public final class ReleaseFile {
         }
     }
 
-    /** As far as can be told without reading it. */
+    /** Returns true if the file may exist. The file is not read. */
     public boolean isThere() {
         return !Files.notExists(file);
     }

@@ -15,13 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the agent leave when its cluster has ended, on the thread {@code release}. First it is written down for the next agent. Then this one stays
- * for a while: the others learn of the end only while a majority is left to tell it, and people ask what came of it.
+ * Makes the agent exit after its cluster has been detached. Runs on the thread {@code release}. The detach is first
+ * recorded for the next agent. The agent then keeps running for a while, because the other nodes can learn of the
+ * detach only while a majority is running, and clients may ask for the result.
  */
 public final class ReleaseWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReleaseWatch.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
-    /** A follower hears of what was agreed on several times in this time. The owner waits for it. */
+    /**
+     * How long the lease holder's agent keeps running. In this time, a Raft follower is notified of the commit several
+     * times. The time is short because the operator is waiting.
+     */
     private static final Duration HOLDER_STAYS = Duration.ofSeconds(3);
 
     private static final Duration OTHERS_STAY = Duration.ofSeconds(15);
@@ -42,7 +46,11 @@ public final class ReleaseWatch implements AutoCloseable {
         this.nanoTime = nanoTime;
     }
 
-    /** @param leave ends the agent, and leaves PostgreSQL as it is; may be called again */
+    /**
+     * Starts watching the Raft log for the end of the cluster.
+     *
+     * @param leave makes the agent exit and leaves PostgreSQL untouched; may be called repeatedly
+     */
     public static ReleaseWatch start(NodeId self, ClusterLog log, ReleaseFile file, Runnable leave) {
         ReleaseWatch watch = new ReleaseWatch(self, log::applied, file, leave, System::nanoTime);
         watch.task.start(INTERVAL, INTERVAL);
@@ -50,7 +58,7 @@ public final class ReleaseWatch implements AutoCloseable {
     }
 
     private static void logFailure(Exception e) {
-        LOG.atError().setCause(e).log("the end of the cluster could not be written down; the next attempt follows");
+        LOG.atError().setCause(e).log("could not record that the cluster was detached; will retry");
     }
 
     synchronized void look() throws IOException {
@@ -65,7 +73,7 @@ public final class ReleaseWatch implements AutoCloseable {
         }
     }
 
-    /** Once, as soon as the log tells. */
+    /** Records the detach in the state directory, once, as soon as the Raft log shows it. */
     private synchronized void writeDown() throws IOException {
         ClusterState state = log.get().state();
         if (state.isReleased() && since.isEmpty()) {
@@ -77,11 +85,11 @@ public final class ReleaseWatch implements AutoCloseable {
                     .addKeyValue("node", self)
                     .addKeyValue("holder", release.holder())
                     .addKeyValue("requested_by", release.requestedBy())
-                    .log("the cluster has ended: this agent leaves, and none is to come back");
+                    .log("the cluster was detached: this agent will exit and must not be restarted");
         }
     }
 
-    /** An agent that is stopped right after the end has to know of it, too. */
+    /** Stops the watch. Also records the detach, in case the agent is stopped immediately after it. */
     @Override
     public void close() throws IOException {
         task.close();

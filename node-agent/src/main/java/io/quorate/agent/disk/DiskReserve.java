@@ -29,7 +29,11 @@ public final class DiskReserve {
         this.policy = policy;
     }
 
-    /** @param home an existing directory on the same volume, which receives the file */
+    /**
+     * Creates the reserve for the volume of the Raft log.
+     *
+     * @param home an existing directory on the same volume, which receives the file
+     */
     public static DiskReserve forRaftLog(Path raftDirectory, Path home, long minFreeSpace) {
         return new DiskReserve(raftDirectory, home, new ReservePolicy(Math.min(LARGEST, minFreeSpace), minFreeSpace));
     }
@@ -70,7 +74,7 @@ public final class DiskReserve {
         }
     }
 
-    /** Releases as much as the agent needs to start. It never creates the file. */
+    /** Releases as much of the reserve as the agent needs to start. This method never creates the file. */
     public State release() throws IOException {
         return step(false, false);
     }

@@ -1,8 +1,8 @@
 package io.quorate.agent.disk;
 
 /**
- * Decides how large a reserve file should be. PostgreSQL can use all space that is released, so the steps are small: a bulk load then fails
- * with "No space left on device" while most of the reserve is still there. Pure.
+ * Decides how large a reserve file should be. PostgreSQL can use all space that is released, so the steps are small: a
+ * bulk load then fails with "No space left on device" while most of the reserve is still there.
  *
  * @param fullSize the size of the file while the volume has enough space
  * @param minFree the free space that restoring the file must leave
@@ -23,7 +23,11 @@ record ReservePolicy(long fullSize, long minFree) {
     private static final long RELEASE_TO = 4 * MB;
     private static final long GROWTH = 4 * MB;
 
-    /** @param isServerStarting PostgreSQL has its WAL on this volume, and is about to be started or promoted */
+    /**
+     * Returns the size that the reserve file should have after the next step.
+     *
+     * @param isServerStarting whether PostgreSQL has its WAL on this volume, and is about to be started or promoted
+     */
     long nextSize(long size, long free, boolean isServerStarting) {
         long next = free < RELEASE_BELOW ? Math.max(0, size - (RELEASE_TO - free)) : size;
         if (isServerStarting && free < FOR_SERVER_START) {

@@ -1,9 +1,12 @@
 package io.quorate.agent.events;
 
-/** Takes what was decided, for people to read. Never blocks and never fails; callable from any thread. */
+/**
+ * Accepts events for the cluster's event log, which operators read. It never blocks or fails, and may be called from
+ * any thread.
+ */
 @FunctionalInterface
 public interface Journal {
-    /** For who has nobody to tell it to. */
+    /** A journal that discards all events. */
     Journal NONE = note -> {};
 
     void note(Note note);

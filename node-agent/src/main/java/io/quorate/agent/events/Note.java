@@ -9,25 +9,25 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * One decision, as its maker tells it.
+ * An entry for the event log, which describes one decision.
  *
- * @param epoch the last one that had been granted
- * @param rule of the rule books; empty where none decided
- * @param what one sentence
- * @param facts what it rested on
- * @param requestedBy empty where nobody asked for it
+ * @param epoch the latest epoch at the time of the decision
+ * @param rule the ID of the rule that made the decision; empty if no rule did
+ * @param what one sentence that describes the decision
+ * @param facts the facts on which the decision was based
+ * @param requestedBy the user who requested the action; empty if it was automatic
  */
 public record Note(Epoch epoch, String rule, String what, List<String> facts, String requestedBy) {
     public Note {
         facts = List.copyOf(facts);
     }
 
-    /** What a rule decided. */
+    /** Returns an event for a decision that a rule made. */
     public static Note ofRule(Epoch epoch, String rule, String what, List<String> facts) {
         return new Note(epoch, rule, what, facts, "");
     }
 
-    /** What happened, or was decided outside of the books. */
+    /** Returns an event for an occurrence, or for a decision that was made outside the rule tables. */
     public static Note of(Epoch epoch, EventCode code, String what) {
         return of(epoch, code, what, List.of());
     }
@@ -42,7 +42,7 @@ public record Note(Epoch epoch, String rule, String what, List<String> facts, St
                 "");
     }
 
-    /** Why a node's operation failed, with what to do about it. */
+    /** Returns an event for a failed operation of a node, with the reason and a hint. */
     public static Note failed(Epoch epoch, NodeId node, String why) {
         return of(
                 epoch,
@@ -51,12 +51,12 @@ public record Note(Epoch epoch, String rule, String what, List<String> facts, St
                 List.of("remedy: " + Remedies.of(node, why).text()));
     }
 
-    /** What a person asked for, and did not get. */
+    /** Returns an event for an operator request that was refused. */
     public static Note refused(Epoch epoch, OperatorRule rule, List<String> reasons, String requestedBy) {
-        return new Note(epoch, rule.id(), "refuses " + rule.subject(), reasons, requestedBy);
+        return new Note(epoch, rule.id(), "refused " + rule.subject(), reasons, requestedBy);
     }
 
-    /** What a person asked for. */
+    /** Returns an event for an operator request. */
     public static Note asked(Epoch epoch, String what, String requestedBy) {
         return new Note(epoch, "", what, List.of(), requestedBy);
     }

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes notes to the cluster's log of decisions, in their order, on the thread {@code journal}. While nobody can be reached they wait, at
- * most {@link #LONGEST_QUEUE} of them: the oldest ones give way.
+ * Appends events to the cluster's event log, in order, on the thread {@code journal}. While the Raft leader is
+ * unreachable, up to {@link #LONGEST_QUEUE} events are queued, and the oldest are dropped beyond that.
  */
 public final class ReplicatedJournal implements Journal, AutoCloseable {
     static final int LONGEST_QUEUE = 200;
@@ -49,7 +49,11 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
         this.wallClock = wallClock;
     }
 
-    /** @param wallClock for people: when something was decided */
+    /**
+     * Creates the journal and starts its thread.
+     *
+     * @param wallClock supplies the timestamps of the events, which are only informational
+     */
     public static ReplicatedJournal start(NodeId self, ClusterLog log, Proposals proposals, InstantSource wallClock) {
         ReplicatedJournal journal = new ReplicatedJournal(self, log, proposals, wallClock);
         journal.thread.start();
@@ -99,7 +103,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
         }
     }
 
-    /** False when there will be none. */
+    /** Waits until an event is queued. Returns false if the journal is closing and the queue is empty. */
     private synchronized boolean awaitNotes() throws InterruptedException {
         while (waiting.isEmpty() && !isClosing) {
             wait();
@@ -107,7 +111,10 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
         return !waiting.isEmpty();
     }
 
-    /** While the primary changes, clients wait for every command in the log: notes come after those, and together. */
+    /**
+     * Briefly delays the events while the primary is changing. Clients then wait for every Raft command, so events are
+     * sent afterwards, in one batch.
+     */
     private synchronized void giveWay() throws InterruptedException {
         long begin = System.nanoTime();
         boolean waits = !isClosing;
@@ -126,12 +133,18 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
         return DecisionBatch.fitting(waiting);
     }
 
-    /** A proposal whose outcome got lost may have been applied. */
+    /**
+     * Removes queued events that are already in the event log, because a proposal with an unknown outcome may have been
+     * applied.
+     */
     private synchronized void forgetRecorded() {
         waiting.removeAll(log.applied().state().decisions().latest());
     }
 
-    /** A command that was sent before, and comes late, names a number that has been taken by then, and is refused. */
+    /**
+     * Proposes the events, and returns true if they were applied. An earlier proposal that arrives late is rejected,
+     * because its sequence number has been used by then.
+     */
     private boolean record(List<LoggedDecision> decisions) throws InterruptedException {
         DecisionLog known = log.applied().state().decisions();
         if (!log.applied().state().isFounded()) {
@@ -143,7 +156,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
                     .get();
             return outcome.isApplied();
         } catch (ExecutionException bug) {
-            LOG.atError().setCause(bug).addKeyValue("node", self).log("what was decided could not be recorded");
+            LOG.atError().setCause(bug).addKeyValue("node", self).log("could not write to the cluster's event log");
             return false;
         }
     }
@@ -154,12 +167,12 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
             LOG.atWarn()
                     .addKeyValue("node", self)
                     .addKeyValue("count", dropped)
-                    .log("decisions were not recorded: too many had to wait; this log has them");
+                    .log("events were dropped from the cluster's event log because the queue was full; they remain in this agent log");
             dropped = 0;
         }
     }
 
-    /** When it is closed meanwhile, one more attempt is made at once. */
+    /** Pauses before a retry. If the journal is closed meanwhile, one more attempt is made immediately. */
     private synchronized void rest() throws InterruptedException {
         if (isClosing) {
             throw new InterruptedException("closed");
@@ -171,7 +184,7 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
         }
     }
 
-    /** What waits is still recorded, if that goes through at once; waits at most 1 s. */
+    /** Tries once to record the queued events, and waits at most 1 s for that. */
     @Override
     public void close() {
         synchronized (this) {

@@ -10,11 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The agent's own end of a lease: a thread {@code lease-deadline} that ends PostgreSQL when the {@link LeaseClock}'s deadline has
- * passed. It waits for no other thread and takes none of their locks; what it is given to run must not either.
+ * Enforces the end of a lease inside the agent. The thread {@code lease-deadline} kills PostgreSQL when the deadline of
+ * the {@link LeaseClock} has passed. It never waits for another thread or takes another thread's locks, and the fence
+ * action that it runs must not do so either.
  *
- * <p>It fences once for each deadline, and again and again while the fence fails and the deadline stands. It looks every 50 ms,
- * since a suspended machine wakes up past its deadline. A clock that does not answer counts as a deadline that has passed.
+ * <p>It fences once for each deadline, and retries for as long as fencing fails and the deadline is unchanged. It
+ * checks every 50 ms, because a suspended machine can resume after its deadline. If the clock cannot be read, the
+ * deadline counts as passed.
  */
 public final class DeadlineFence implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DeadlineFence.class);
@@ -28,13 +30,13 @@ public final class DeadlineFence implements AutoCloseable {
     private final Thread thread;
     private volatile boolean isClosed;
 
-    /** The deadline that has been fenced for; touched by the thread only. */
+    /** The deadline for which fencing has succeeded. Accessed only by the deadline thread. */
     private @Nullable Duration fenced;
 
-    /** How many failed attempts came in a row; touched by the thread only. */
+    /** The number of consecutive failed attempts. Accessed only by the deadline thread. */
     private int failures;
 
-    /** Without its thread, for who calls {@link #look} himself. */
+    /** Creates an instance without starting its thread, for callers that invoke {@link #look} themselves. */
     DeadlineFence(LeaseClock lease, BootClock clock, BooleanSupplier fence) {
         this.lease = lease;
         this.clock = clock;
@@ -44,9 +46,11 @@ public final class DeadlineFence implements AutoCloseable {
     }
 
     /**
-     * @param clock one of its own, so that it shares no lock with others
-     * @param fence ends every process of PostgreSQL, and puts the standing fence back; true when none is left and it stands. It has a
-     *     deadline of its own
+     * Creates an instance and starts its thread.
+     *
+     * @param clock a dedicated clock, so that no lock is shared with other threads
+     * @param fence kills all PostgreSQL processes and restores the standing fence, within its own timeout; returns true
+     *     if no process is left and the fence is in place
      */
     public static DeadlineFence start(LeaseClock lease, BootClock clock, BooleanSupplier fence) {
         DeadlineFence started = new DeadlineFence(lease, clock, fence);
@@ -54,12 +58,15 @@ public final class DeadlineFence implements AutoCloseable {
         return started;
     }
 
-    /** False when the thread has ended: then no lease may be held. */
+    /** Returns false if the thread has exited. The node must not hold a lease in that case. */
     public boolean isAlive() {
         return thread.isAlive();
     }
 
-    /** Ends the watch without fencing; waits for a fence under way, for at most 5 s. Only when no server is writable. */
+    /**
+     * Stops the thread without fencing, and waits up to 5 s for fencing that is in progress. Call this only when no
+     * server is writable.
+     */
     @Override
     public void close() {
         isClosed = true;
@@ -76,10 +83,11 @@ public final class DeadlineFence implements AutoCloseable {
             try {
                 look();
             } catch (Throwable broken) {
-                // The outermost frame: a fence that stops looking is none. What failed is tried again at the next look.
+                // Catch everything, because this thread must never stop checking the deadline. The next check retries
+                // whatever failed.
                 reportBroken(broken);
             }
-            // Nobody has a reason to interrupt this thread, and a flag left set would make it spin.
+            // This thread is never interrupted on purpose, and an interrupt flag that stayed set would make it spin.
             Thread.interrupted();
             LockSupport.parkNanos(untilNextLook().toNanos());
         }
@@ -91,25 +99,25 @@ public final class DeadlineFence implements AutoCloseable {
             return;
         }
         if (!deadline.equals(lease.deadline())) {
-            // Renewed or ended while this thread stood still: the next look has the deadline that counts.
+            // The lease was renewed or ended while this thread was stalled. The next check uses the current deadline.
             return;
         }
-        // Writing to the log can block on a busy disk, so the fence comes first.
+        // Logging can block on a busy disk, so fence first.
         boolean isFenced = fence.getAsBoolean();
         if (failures == 0) {
             LOG.atWarn()
                     .addKeyValue("deadline", deadline.get())
-                    .log("the lease's deadline has passed: fencing PostgreSQL");
+                    .log("the lease deadline has passed: fencing PostgreSQL");
         }
         if (isFenced) {
             fenced = deadline.get();
             failures = 0;
             LOG.atWarn()
                     .addKeyValue("deadline", deadline.get())
-                    .log("no process of PostgreSQL is left, and the fence stands");
+                    .log("PostgreSQL is fenced: all of its processes have exited, and the fence is in place");
         } else {
             reportFailure(
-                    "after the lease's deadline processes of PostgreSQL are left, or the fence does not stand; going on",
+                    "could not fence PostgreSQL after the lease deadline: processes are still running, or the fence is not in place; retrying",
                     null);
         }
     }
@@ -122,7 +130,9 @@ public final class DeadlineFence implements AutoCloseable {
         }
     }
 
-    /** Until the deadline, if that is sooner than the next look. */
+    /**
+     * Returns the time until the next check: the polling interval, or the time until the deadline if that is shorter.
+     */
     private Duration untilNextLook() {
         return lease.remaining()
                 .filter(left -> left.compareTo(LONGEST_WAIT) < 0)
@@ -131,13 +141,13 @@ public final class DeadlineFence implements AutoCloseable {
 
     private void reportBroken(Throwable broken) {
         try {
-            reportFailure("ending PostgreSQL after the lease's deadline failed; going on", broken);
+            reportFailure("could not kill PostgreSQL after the lease deadline; retrying", broken);
         } catch (Throwable unloggable) {
-            // Nothing is left to tell it with, and the watch must go on.
+            // The failure cannot be logged, and the thread must keep running.
         }
     }
 
-    /** The first of a row, then one in 100: that is about every 5 s. */
+    /** Logs the first of a series of failures, and then every 100th, which is about every 5 s. */
     private void reportFailure(String message, @Nullable Throwable cause) {
         if (failures++ % 100 == 0) {
             LOG.atError().setCause(cause).log(message);

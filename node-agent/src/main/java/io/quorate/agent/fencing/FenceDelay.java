@@ -3,7 +3,8 @@ package io.quorate.agent.fencing;
 import java.time.Duration;
 
 /**
- * A guard's measurement of the delay that a fence of the real server would have had; see {@code measure_delay} in guard.sh.
+ * A guard's measurement of how long it would have taken to fence the real server; see {@code measure_delay} in
+ * guard.sh.
  *
  * @param at the boot time of the measurement; zero if the guard has made none yet
  */

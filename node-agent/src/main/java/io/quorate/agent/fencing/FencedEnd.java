@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends PostgreSQL and then puts the standing fence back: the deadline may have passed in the midst of a promotion, with the fence
- * lowered. For the thread of the deadline; it takes no lock that others hold.
+ * Kills PostgreSQL and then restores the standing fence, because the deadline may have passed during a promotion, while
+ * the fence was lowered. This action runs on the deadline thread and takes no lock that other threads hold.
  */
 public final class FencedEnd implements BooleanSupplier {
     private static final Logger LOG = LoggerFactory.getLogger(FencedEnd.class);
@@ -20,8 +20,11 @@ public final class FencedEnd implements BooleanSupplier {
     private final BooleanSupplier isOthers;
 
     /**
-     * @param fence one of its own: its methods exclude each other
-     * @param isOthers whether the data there are somebody else's, and get no fence; waits for nothing
+     * Creates the action.
+     *
+     * @param fence a dedicated instance, because its methods are mutually exclusive
+     * @param isOthers returns, without blocking, whether the data directory holds foreign data, which must not be
+     *     fenced
      */
     public FencedEnd(ServerProcesses processes, StandingFence fence, BooleanSupplier isOthers) {
         this.isOthers = isOthers;
@@ -29,7 +32,10 @@ public final class FencedEnd implements BooleanSupplier {
         this.fence = fence;
     }
 
-    /** True when no process is left and the fence stands, where the data are the cluster's. Takes 5 s at most. */
+    /**
+     * Returns true if no PostgreSQL process is left and, if the data belongs to the cluster, the fence is in place.
+     * Takes at most 5 s.
+     */
     @Override
     public boolean getAsBoolean() {
         boolean isLeftAlone = isOthers.getAsBoolean();
@@ -41,7 +47,7 @@ public final class FencedEnd implements BooleanSupplier {
             fence.restoreWhereData();
             return true;
         } catch (IOException failed) {
-            LOG.atDebug().setCause(failed).log("the standing fence could not be put back");
+            LOG.atDebug().setCause(failed).log("could not restore the standing fence");
             return false;
         }
     }

@@ -12,18 +12,23 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /**
- * The agent's hand on its guard: two processes {@code guard.sh} outside the JVM, each of which ends PostgreSQL when the deadline in
- * the lease directory has passed. They outlive the agent, and the next agent takes them over. No guard, no lease.
+ * Controls the guard: two {@code guard.sh} processes outside the JVM, each of which kills PostgreSQL when the deadline
+ * in the lease directory has passed. They outlive the agent, and the next agent takes them over. A node without a guard
+ * must not hold the lease.
  *
- * <p>One of them is enough to hold a lease: it does all that both do. The other is there for the case that the first is killed while
- * the agent cannot see it; so both are put back at once, by the agent ({@link #complete}) or by the one that is left.
+ * <p>One process is enough to hold a lease, because each does the whole job. The second covers the case that the first
+ * is killed while the agent cannot notice. A missing process is therefore restarted at once, by the agent
+ * ({@link #complete}) or by the remaining process.
  *
- * <p>Whatever cannot be read as an order counts as a deadline that has passed. So {@link #markNoLease} comes before a fenced start
- * of PostgreSQL, and {@link #arm} before a promotion; a first {@link #ensureRunning} without an order ends what runs.
+ * <p>A guard treats an unreadable instruction as a deadline that has passed. So {@link #markNoLease} must be called
+ * before a fenced start of PostgreSQL, and {@link #arm} before a promotion. A first {@link #ensureRunning} without an
+ * instruction kills a running server.
  *
- * <p>The lease directory should be in memory (a tmpfs such as /run, and kept when the service restarts): orders are not synced to a
- * disk. Thread-safe; methods throw {@link UncheckedIOException} when files cannot be written or read, after which nobody may take
- * the order as given or the guard as alive.
+ * <p>The lease directory should be in memory (a tmpfs such as /run that is kept when the service restarts), because
+ * instructions are not synced to disk.
+ *
+ * <p>This class is thread-safe. Methods throw {@link UncheckedIOException} if files cannot be written or read. The
+ * caller must then not assume that the instruction was delivered or that the guard is alive.
  */
 public final class Guard {
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -33,15 +38,21 @@ public final class Guard {
     private final List<GuardSeat> seats;
 
     /**
-     * @param script guard.sh; keeps this name, by which a running guard is known
-     * @param dataDirectory of PostgreSQL; need not exist yet
-     * @param leaseDirectory of this node alone; created when missing
+     * Creates a controller for guards without real-time priority.
+     *
+     * @param script the path of guard.sh; the file must keep this name, which identifies a running guard
+     * @param dataDirectory the PostgreSQL data directory, which need not exist yet
+     * @param leaseDirectory a directory that only this node uses; created if it is missing
      */
     public Guard(Path script, Path dataDirectory, Path leaseDirectory, BootClock clock, BootId boot) {
         this(script, List.of(), dataDirectory, leaseDirectory, clock, boot);
     }
 
-    /** @param realTimePrefix the command prefix that gives a guard a real-time priority; empty if guards get none */
+    /**
+     * Creates a controller for guards that are started with the given command prefix.
+     *
+     * @param realTimePrefix the command prefix that gives a guard a real-time priority; empty if guards get none
+     */
     public Guard(
             Path script,
             List<String> realTimePrefix,
@@ -60,10 +71,10 @@ public final class Guard {
     }
 
     /**
-     * Takes over what works, or starts both, where none does; one that stands still is replaced. Blocks until those that were started
-     * have made their first round, and so have acted upon the order that they found; for at most 3 s.
+     * Takes over a working guard, or starts both guards if none is working. A stalled guard is replaced. Blocks for up
+     * to 3 s, until the new guards have completed their first round and so have acted on the current instruction.
      *
-     * @return true when one works
+     * @return true if at least one guard is working
      */
     public synchronized boolean ensureRunning() {
         if (isAlive()) {
@@ -71,7 +82,7 @@ public final class Guard {
         }
         files.createDirectory();
         if (files.order().equals(Optional.of(GuardFiles.STOP))) {
-            // Left by an orderly shutdown: a guard that read it would leave again.
+            // A clean shutdown left this instruction behind, and a new guard that read it would exit immediately.
             markNoLease();
         }
         seats.stream().filter(Predicate.not(GuardSeat::isAtWork)).forEach(GuardSeat::start);
@@ -80,10 +91,10 @@ public final class Guard {
     }
 
     /**
-     * Starts the other where only one works, and does not wait for it. A deadline that has passed is left to the one that is there:
-     * it tells the other what has been acted upon already.
+     * Starts the second guard if only one is working, without waiting for it. If the deadline has passed, this is left
+     * to the running guard, which informs the new one of the deadline that has already been handled.
      *
-     * @return true when one was missing
+     * @return true if a guard was missing
      */
     public synchronized boolean complete() {
         if (seats.stream().allMatch(GuardSeat::isAlive) || !isAlive() || !isOrderAhead()) {
@@ -120,49 +131,56 @@ public final class Guard {
         return seats.stream().flatMap(seat -> seat.lastDelay().stream()).toList();
     }
 
-    /** One of them works: it exists, is neither a zombie nor stopped, and has made a round lately. Reads a few small files. */
+    /**
+     * Returns true if at least one guard is working: it exists, is neither a zombie nor stopped, and has recently
+     * completed a round. Reads a few small files.
+     */
     public boolean isAlive() {
         return seats.stream().anyMatch(GuardSeat::isAlive);
     }
 
-    /** How many of the two do, see {@link #isAlive}. */
+    /** Returns how many of the two guards are working; see {@link #isAlive}. */
     public int countWorking() {
         return (int) seats.stream().filter(GuardSeat::isAlive).count();
     }
 
     /**
-     * Orders the guard to end PostgreSQL at this boot time, rounded down to 10 ms. In force when it returns; when it throws, the
-     * order before may still be, and the lease must not be taken as extended.
+     * Instructs the guard to kill PostgreSQL at this boot time, rounded down to 10 ms. The deadline is in effect when
+     * the method returns. If it throws, the previous instruction may still apply, and the lease must not be treated as
+     * extended.
      */
     public synchronized void arm(Duration deadlineBootTime) {
         files.writeOrder(GuardFiles.valueOf(deadlineBootTime));
     }
 
-    /** No lease is held and PostgreSQL is down or fenced: the guard does nothing. */
+    /** Instructs the guard to do nothing, because no lease is held and PostgreSQL is stopped or fenced. */
     public synchronized void markNoLease() {
         files.createDirectory();
         files.writeOrder(GuardFiles.NO_LEASE);
     }
 
-    /** The cluster is paused: the guard does nothing while this stands. */
+    /** Instructs the guard to do nothing for as long as the cluster is paused. */
     public synchronized void markPaused() {
         files.writeOrder(GuardFiles.PAUSED);
     }
 
-    /** Tells the guard to leave, at an orderly shutdown of the agent; only when no server runs that could be writable. */
+    /**
+     * Instructs the guard to exit, during a clean shutdown of the agent. Call this only when no server that could be
+     * writable is running.
+     */
     public synchronized void dismiss() {
         files.writeOrder(GuardFiles.STOP);
     }
 
-    /** One of them exists, working or not. */
+    /** Returns true if at least one guard process exists, whether or not it is working. */
     public boolean isThere() {
         return seats.stream().anyMatch(GuardSeat::isThere);
     }
 
     /**
-     * {@link #dismiss}, and waits until both have gone; who does not listen is killed.
+     * Calls {@link #dismiss} and waits until both guards have exited. A guard that does not exit in time is killed.
      *
-     * @return false when one is left
+     * @return false if a guard is still running
      */
     public synchronized boolean leave(Duration limit) {
         if (files.haveDirectory()) {
@@ -182,17 +200,20 @@ public final class Guard {
         return !isThere();
     }
 
-    /** Boot time at which the guard ends PostgreSQL, as read back; empty when it has another order, or none of this boot. */
+    /**
+     * Reads back the boot time at which the guard will kill PostgreSQL. Returns empty if the instruction is not a
+     * deadline, or was not written during this boot.
+     */
     public Optional<Duration> isArmedUntil() {
         return files.deadline();
     }
 
-    /** What the guard was told last, in the words of guard.sh; empty when nothing, or nothing of this boot. */
+    /** Returns the last instruction in the format of guard.sh, or empty if none was written during this boot. */
     Optional<String> order() {
         return files.order();
     }
 
-    /** A guard that starts now finds nothing to act upon. */
+    /** Returns true if a guard that started now would have no reason to kill PostgreSQL. */
     private boolean isOrderAhead() {
         boolean isRest = files.order()
                 .filter(order -> order.equals(GuardFiles.NO_LEASE) || order.equals(GuardFiles.PAUSED))

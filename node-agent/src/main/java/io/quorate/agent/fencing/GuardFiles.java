@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The files in a lease directory, by which an agent and its guards speak. Their form is told in guard.sh. */
+/**
+ * Reads and writes the files in a lease directory, through which an agent and its guards communicate. guard.sh
+ * documents their format.
+ */
 final class GuardFiles {
     static final String NO_LEASE = "none";
     static final String PAUSED = "paused";
@@ -38,21 +41,26 @@ final class GuardFiles {
             Files.createDirectories(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create the lease directory " + directory, e);
+            throw new UncheckedIOException("could not create lease directory " + directory, e);
         }
     }
 
-    /** Without it guards leave by themselves. */
+    /** Returns true if the lease directory exists. Guards exit when it is missing. */
     boolean haveDirectory() {
         return Files.isDirectory(directory);
     }
 
-    /** Rounded down to the guard's centiseconds: never later than asked. */
+    /**
+     * Formats a deadline for the guard. The value is rounded down to centiseconds, so it is never later than requested.
+     */
     static String valueOf(Duration deadline) {
         return Long.toString(Math.floorDiv(deadline.toMillis(), MILLIS_PER_TICK));
     }
 
-    /** The guard reads either the old line or the new one, and reads the new one once this has returned. */
+    /**
+     * Replaces the guard's instruction atomically. The guard reads either the old or the new line, and always the new
+     * one after this method returns.
+     */
     void writeOrder(String value) {
         Path next = directory.resolve("deadline.next");
         try {
@@ -63,11 +71,11 @@ final class GuardFiles {
                     StandardCopyOption.ATOMIC_MOVE,
                     StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot write \"" + value + "\" for the guard into " + directory, e);
+            throw new UncheckedIOException("could not write guard instruction \"" + value + "\" in directory " + directory, e);
         }
     }
 
-    /** What is written for the guard in this boot; empty when nothing is, or for another boot. */
+    /** Returns the guard's instruction, or empty if there is none or it was written during another boot. */
     Optional<String> order() {
         String prefix = boot + " ";
         return read("deadline")
@@ -79,14 +87,17 @@ final class GuardFiles {
         return order().flatMap(GuardFiles::number).map(ticks -> Duration.ofMillis(ticks * MILLIS_PER_TICK));
     }
 
-    /** The process that has taken this seat last. */
+    /** Returns the process ID of the guard that most recently occupied this slot. */
     Optional<Long> guardPid(String seat) {
         return read("guard." + seat + ".pid")
                 .flatMap(text -> text.lines().findFirst())
                 .flatMap(GuardFiles::number);
     }
 
-    /** Boot time of the last round of the guard with this pid; empty when it has made none in this seat. */
+    /**
+     * Returns the boot time of the last round of the guard with this pid, or empty if it has completed none in this
+     * slot.
+     */
     Optional<Duration> lastRound(String seat, long pid) {
         String prefix = pid + " ";
         return read(aliveFile(seat))
@@ -111,12 +122,15 @@ final class GuardFiles {
                 : Optional.empty();
     }
 
-    /** So that a guard of an earlier boot, which by chance had the pid of the next one, is not taken for it. */
+    /**
+     * Deletes the heartbeat file of this slot, so that a guard from an earlier boot is not mistaken for a new guard
+     * with the same pid.
+     */
     void forgetLastRound(String seat) {
         try {
             Files.deleteIfExists(directory.resolve(aliveFile(seat)));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot remove " + aliveFile(seat) + " in " + directory, e);
+            throw new UncheckedIOException("could not remove file " + aliveFile(seat) + " in directory " + directory, e);
         }
     }
 
@@ -137,7 +151,7 @@ final class GuardFiles {
         } catch (NoSuchFileException none) {
             return Optional.empty();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read " + name + " in " + directory, e);
+            throw new UncheckedIOException("could not read file " + name + " in directory " + directory, e);
         }
     }
 }

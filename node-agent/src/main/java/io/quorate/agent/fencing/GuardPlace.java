@@ -13,15 +13,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Where the guards of a data directory read their deadline. They keep to the directory that they were started with, and end a server whose
- * deadline nobody renews there: so an agent that was told of another one goes on with theirs.
+ * Finds the lease directory from which the guards of a data directory read their deadline. Guards keep using the
+ * directory that they were started with, and kill the server if the deadline there is not renewed. An agent that is
+ * configured with a different directory therefore continues to use theirs.
  */
 public final class GuardPlace {
     private GuardPlace() {}
 
     /**
-     * @param configured what the agent's file says now
-     * @return the place of guards that run; {@code configured} when they are there, or when there are none
+     * Returns the lease directory of the running guards, or {@code configured} if they use it or no guard is running.
+     *
+     * @param configured the lease directory in the agent configuration file
      */
     public static Path inUse(Path dataDirectory, Path configured) {
         Set<String> users = new HashSet<>();
@@ -30,7 +32,12 @@ public final class GuardPlace {
         return inUse(dataDirectory, configured, users);
     }
 
-    /** @param users numbers of those whose processes count: anybody can give one the arguments of a guard, and would choose where the deadline is */
+    /**
+     * Returns the lease directory in use, considering only the processes of trusted users.
+     *
+     * @param users the IDs of the trusted users; any other user could start a process with a guard's arguments and so
+     *     choose the location of the deadline
+     */
     static Path inUse(Path dataDirectory, Path configured, Set<String> users) {
         Path data = dataDirectory.toAbsolutePath().normalize();
         Path wanted = configured.toAbsolutePath().normalize();
@@ -39,7 +46,7 @@ public final class GuardPlace {
                         .filter(place ->
                                 userOf(process.pid()).filter(users::contains).isPresent()))
                 .flatMap(Optional::stream)
-                // Otherwise they are about to leave.
+                // Guards whose directory is missing are about to exit.
                 .filter(Files::isDirectory)
                 .collect(Collectors.toSet());
         return places.isEmpty() || places.contains(wanted)
@@ -47,7 +54,10 @@ public final class GuardPlace {
                 : places.iterator().next();
     }
 
-    /** The real one, which a set-user-ID program keeps (proc(5)); empty when the process has gone. */
+    /**
+     * Returns the real user ID of the process, which a set-user-ID program does not change (proc(5)), or empty if the
+     * process has exited.
+     */
     private static Optional<String> userOf(long pid) {
         try {
             return Files.readAllLines(Path.of("/proc", Long.toString(pid), "status"), StandardCharsets.ISO_8859_1)
@@ -60,7 +70,10 @@ public final class GuardPlace {
         }
     }
 
-    /** For root, who reads the agent's file, too. Empty where there are no data. */
+    /**
+     * Returns the user ID of the data directory's owner, which is needed when root reads the agent configuration file.
+     * Returns empty if the directory does not exist.
+     */
     private static Optional<String> ownerOf(Path dataDirectory) {
         try {
             return Optional.of(Integer.toUnsignedString((Integer) Files.getAttribute(dataDirectory, "unix:uid")));
@@ -69,7 +82,10 @@ public final class GuardPlace {
         }
     }
 
-    /** Nothing for a process that cannot be read. */
+    /**
+     * Returns the lease directory of the process if it guards this data directory. Returns empty if the process cannot
+     * be inspected.
+     */
     private static Optional<Path> place(long pid, Path data) {
         List<String> arguments;
         try {

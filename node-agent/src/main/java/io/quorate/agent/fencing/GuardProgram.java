@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The program {@code guard.sh}: how it is started, and how a running one is known. */
+/** Starts the program {@code guard.sh} and recognizes its running processes. */
 final class GuardProgram {
     static final List<String> SEATS = List.of("1", "2");
 
@@ -19,16 +19,24 @@ final class GuardProgram {
     private final Path script;
     private final List<String> realTimePrefix;
 
-    /** @param script keeps the name guard.sh, by which a running guard is known */
+    /**
+     * Creates a launcher for guards without real-time priority.
+     *
+     * @param script the script, which must be named guard.sh because that name identifies a running guard
+     */
     GuardProgram(Path script) {
         this(script, List.of());
     }
 
-    /** @param realTimePrefix the command prefix that gives a guard a real-time priority; empty if guards get none */
+    /**
+     * Creates a launcher that starts guards with the given command prefix.
+     *
+     * @param realTimePrefix the command prefix that gives a guard a real-time priority; empty if guards get none
+     */
     GuardProgram(Path script, List<String> realTimePrefix) {
         this.realTimePrefix = List.copyOf(realTimePrefix);
         if (!script.endsWith(NAME)) {
-            throw new IllegalArgumentException("guard script is " + script + ": its name must be " + NAME);
+            throw new IllegalArgumentException("invalid guard script " + script + ": the file name must be " + NAME);
         }
         this.script = script.toAbsolutePath();
     }
@@ -37,7 +45,7 @@ final class GuardProgram {
         return !realTimePrefix.isEmpty();
     }
 
-    /** Starts it in a session of its own; the process has the pid of the guard. */
+    /** Starts a guard in a new session. The returned process has the pid of the guard. */
     Process start(Path dataDirectory, Path leaseDirectory, String seat) {
         List<String> command = new ArrayList<>(realTimePrefix);
         command.addAll(
@@ -55,7 +63,7 @@ final class GuardProgram {
                     .redirectError(ProcessBuilder.Redirect.appendTo(guardLog))
                     .start();
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot start the guard " + script + ": are setsid and sh installed?", e);
+            throw new UncheckedIOException("could not start guard " + script + ": check that setsid and sh are installed", e);
         }
     }
 
@@ -63,7 +71,10 @@ final class GuardProgram {
         return ownOf(arguments).equals(List.of(dataDirectory.toString(), leaseDirectory.toString(), seat));
     }
 
-    /** Of a process that guards this data directory for good; empty for any other, and for a guard on trial. */
+    /**
+     * Returns the lease directory if the arguments are those of a regular guard of this data directory. Returns empty
+     * for any other process, including a guard that runs for a measurement.
+     */
     static Optional<Path> leaseDirectoryOf(List<String> arguments, Path dataDirectory) {
         List<String> own = ownOf(arguments);
         return own.size() == OWN && own.get(0).equals(dataDirectory.toString()) && SEATS.contains(own.get(2))
@@ -71,7 +82,10 @@ final class GuardProgram {
                 : Optional.empty();
     }
 
-    /** Data directory, lease directory and seat. The shell stands before the script, which may have been installed elsewhere by an earlier version. */
+    /**
+     * Returns the arguments of the script: data directory, lease directory and slot. The script is found by name,
+     * because the shell precedes it and an earlier version may have installed it elsewhere.
+     */
     private static List<String> ownOf(List<String> arguments) {
         for (int i = 0; i < arguments.size(); i++) {
             if (arguments.get(i).endsWith(NAME) && Path.of(arguments.get(i)).endsWith(NAME)) {

@@ -13,17 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One of the two guards of a node: the process that has taken this seat last, whoever started it. Thread-safe, but for {@link
- * #start}, of which one may be under way. Methods throw {@link UncheckedIOException} when it is not known.
+ * One of the two guard slots of a node. It refers to the process that most recently occupied the slot, regardless of
+ * which process started it. This class is thread-safe, except that only one call of {@link #start} may run at a time.
+ * Methods throw {@link UncheckedIOException} if the state of the guard cannot be determined.
  */
 final class GuardSeat {
-    /** A guard makes five rounds in a second; it misses this many only if it cannot run, or nobody can. */
+    /**
+     * The maximum age of a working guard's last round. A guard completes five rounds a second, and misses this many
+     * only if it, or the whole machine, cannot run.
+     */
     static final Duration LONGEST_ROUND = Duration.ofSeconds(1);
 
-    /** What a guard that was started is given until its first round. */
+    /** How long a new guard may take to complete its first round. */
     static final Duration LONGEST_START = Duration.ofSeconds(3);
 
-    /** A guard that is runnable is starved or busy. It is replaced only after this silence. */
+    /**
+     * How long a runnable guard may go without completing a round before it is replaced. Such a guard is busy or
+     * starved of CPU time.
+     */
     static final Duration LONGEST_STARVATION = Duration.ofSeconds(30);
 
     private static final int MOST_REPLACEMENTS = 3;
@@ -57,7 +64,10 @@ final class GuardSeat {
         this.files = files;
     }
 
-    /** The guard here exists, is neither a zombie nor stopped, and has made a round lately. Reads a few small files. */
+    /**
+     * Returns true if the guard in this slot exists, is neither a zombie nor stopped, and has recently completed a
+     * round. Reads a few small files.
+     */
     boolean isAlive() {
         return files.guardPid(name).filter(this::isWorking).isPresent();
     }
@@ -111,7 +121,7 @@ final class GuardSeat {
         return livingGuard().flatMap(pid -> files.lastDelay(name, pid));
     }
 
-    /** The guard here exists, working or not. */
+    /** Returns true if the guard process of this slot exists, whether or not it is working. */
     boolean isThere() {
         return livingGuard().isPresent();
     }
@@ -120,7 +130,7 @@ final class GuardSeat {
         livingGuard().flatMap(ProcessHandle::of).ifPresent(ProcessHandle::destroyForcibly);
     }
 
-    /** Was started a moment ago and may still make its first round. */
+    /** Returns true if the guard was just started and still has time to complete its first round. */
     boolean isStarting() {
         Started started = lastStart;
         return started != null
@@ -129,7 +139,7 @@ final class GuardSeat {
                 && System.nanoTime() - started.at() < LONGEST_START.toNanos();
     }
 
-    /** Starts a guard here, after it has ended one that stands still. Does not wait for its first round. */
+    /** Kills any stalled guard in this slot and starts a new one. Does not wait for its first round. */
     void start() {
         livingGuard().ifPresent(this::end);
         files.forgetLastRound(name);
@@ -138,12 +148,18 @@ final class GuardSeat {
         LOG.atInfo().addKeyValue("seat", name).addKeyValue("pid", process.pid()).log("guard started");
     }
 
-    /** The process that the seat's file names, if it lives and is this node's guard: the pid may be anybody's by now. */
+    /**
+     * Returns the pid in the slot's file if that process is alive and is this node's guard. The pid may have been
+     * reused by another process.
+     */
     Optional<Long> livingGuard() {
         return files.guardPid(name).filter(pid -> guardStatus(pid).isPresent());
     }
 
-    /** Of a living process that is this node's guard. A guard executes nothing but itself: its arguments are read once. */
+    /**
+     * Returns the status of the process if it is alive and is this node's guard. A guard never executes another
+     * program, so its arguments are read only once.
+     */
     private Optional<ProcessStatus> guardStatus(long pid) {
         Optional<ProcessStatus> living = ProcessStatus.of(pid).filter(status -> !status.isDead());
         Optional<Recognised> present = living.map(status -> new Recognised(pid, status.started()));
@@ -157,7 +173,9 @@ final class GuardSeat {
         return living;
     }
 
-    /** A stopped guard would act late once it is continued; two in one seat do no harm. */
+    /**
+     * Kills the guard, because a stopped guard would act late when it is resumed. Two guards in one slot are harmless.
+     */
     private void end(long pid) {
         LOG.atWarn()
                 .addKeyValue("seat", name)
@@ -166,7 +184,7 @@ final class GuardSeat {
         ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
     }
 
-    /** A process whose arguments have shown it to be the guard here. */
+    /** A process that has been identified by its arguments as the guard of this slot. */
     private record Recognised(long pid, long started) {}
 
     private record Started(Process process, long at) {}

@@ -7,20 +7,24 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How long after a deadline the guard needs on this machine until the last process is gone, as far as it has been tried.
+ * The measured time that the guard needs on this machine, from a deadline until the last process has exited.
  *
- * @param floor what is counted with at least, however fast the trials were
- * @param runs what the last trials took, the oldest first; none before the first trial has ended
- * @param failure why the last trial told nothing; empty when it did
- * @param ofServer the estimate for the server that is running, see {@link ServerStopTime}; the trials use stand-ins
+ * @param floor the minimum stop time to assume, however fast the measurements were
+ * @param runs the durations of the most recent test runs, oldest first; empty until the first measurement has finished
+ * @param failure why the last measurement failed; empty if it succeeded
+ * @param ofServer the estimate for the running server, see {@link ServerStopTime}; the measurements use dummy processes
  */
 public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String> failure, Duration ofServer) {
-    /** The last three trials of three runs: a machine that was busy for a moment is not held to it for ever. */
+    /**
+     * Keeps the last three measurements of three runs each, so that a brief load peak does not affect the result
+     * permanently.
+     */
     static final int KEPT_RUNS = 9;
 
     /**
-     * What ends in a trial sleeps and holds next to nothing. A server's process has shared memory and files to give back, and may have
-     * work in the kernel to finish first; and no trial is the worst.
+     * The safety factor for measured times. The dummy processes sleep and hold almost no resources, whereas a server
+     * process must release shared memory and files, and may first have to finish work in the kernel. Also, no
+     * measurement captures the worst case.
      */
     private static final int CAUTION = 2;
 
@@ -28,12 +32,12 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
         runs = List.copyOf(runs);
     }
 
-    /** Creates the result of trials, without an estimate for a running server. */
+    /** Creates a result from measurements only, without an estimate for a running server. */
     public GuardStopTime(Duration floor, List<Duration> runs, Optional<String> failure) {
         this(floor, runs, failure, Duration.ZERO);
     }
 
-    /** Nothing is known yet. */
+    /** Returns the initial value, before any measurement. */
     public static GuardStopTime untried(Duration floor) {
         return new GuardStopTime(floor, List.of(), Optional.empty());
     }
@@ -48,7 +52,7 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
         return new GuardStopTime(floor, runs, Optional.of(reason), ofServer);
     }
 
-    /** Returns the same trials with an estimate for the running server. */
+    /** Returns a copy with the given estimate for the running server. */
     public GuardStopTime withServer(Duration estimate) {
         return new GuardStopTime(floor, runs, failure, estimate);
     }
@@ -57,12 +61,12 @@ public record GuardStopTime(Duration floor, List<Duration> runs, Optional<String
         return !runs.isEmpty();
     }
 
-    /** The slowest of the runs. */
+    /** Returns the duration of the slowest run. */
     public Optional<Duration> worst() {
         return runs.isEmpty() ? Optional.empty() : Optional.of(Collections.max(runs));
     }
 
-    /** What the lease's arithmetic counts with: twice the worst run, and at least the floor. */
+    /** Returns the stop time that the lease calculation assumes: twice the slowest run, and at least the floor. */
     public Duration counted() {
         return worst().map(run -> Duration.ofNanos(CAUTION * run.toNanos()))
                 .filter(cautious -> cautious.compareTo(floor) > 0)

@@ -9,13 +9,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Until when this node may write. Only an applied renewal extends it, counted from before the renewal was sent; an unknown outcome
- * extends nothing. Pure arithmetic over the boot-time clock: a machine that was suspended finds its lease unsafe at the first look.
+ * Tracks until when this node may accept writes. Only an applied renewal extends the deadline, counted from before the
+ * renewal was sent. A renewal with an unknown outcome extends nothing. All calculations use the boot-time clock, so a
+ * machine that was suspended sees at the first check that its lease is unsafe.
  *
- * <p>The clock's readings are rounded down, by up to 10 ms, at both ends of a comparison; the margin pays for it. A clock that does
- * not answer is never safe.
+ * <p>Clock readings are rounded down by up to 10 ms on both sides of a comparison, which the lease margin covers. If
+ * the clock cannot be read, the lease is not safe.
  *
- * <p>Thread-safe and without locks: no thread that stands still can keep another from an answer.
+ * <p>This class is thread-safe and lock-free, so a stalled thread cannot block another.
  */
 public final class LeaseClock {
     private final BootClock clock;
@@ -27,54 +28,59 @@ public final class LeaseClock {
     }
 
     /**
-     * A lease of this epoch was granted: worth nothing until its first renewal is applied. What was sent before counts no more. Again
-     * for the epoch that is held: changes nothing.
+     * Records that a lease was granted in this epoch. The lease allows no writes until its first renewal is applied,
+     * and renewals that were sent earlier are ignored. Calling this again for the current epoch has no effect.
      *
-     * @throws IllegalArgumentException for an older epoch than before, which is a bug: epochs only grow
+     * @throws IllegalArgumentException if the epoch is older than a previous one, which is a bug because epochs only
+     *     increase
      */
     public void startEpoch(Epoch epoch) {
         Epoch known = newest.accumulateAndGet(epoch, (a, b) -> a.compareTo(b) >= 0 ? a : b);
         if (epoch.compareTo(known) < 0) {
-            throw new IllegalArgumentException("epoch " + epoch + " cannot start: epoch " + known + " has");
+            throw new IllegalArgumentException("cannot start epoch " + epoch + ": epoch " + known + " has already started");
         }
         current.updateAndGet(held -> held == null ? new Tenure(epoch) : held.continuedAs(epoch));
     }
 
     /**
-     * Takes over the deadline of a guard that lives on from an earlier agent of this node. Every grant to another node lies after it,
-     * so it holds before the log has told which epoch it belongs to; the next {@link #startEpoch} gives it that epoch.
+     * Adopts the deadline of a guard that a previous agent of this node left running. Any grant to another node comes
+     * after this deadline, so it is valid even before its epoch is known from the Raft log. The next
+     * {@link #startEpoch} assigns the epoch.
      */
     public void adopt(Duration guardsDeadline) {
         current.set(new Tenure(new Object(), Epoch.NONE, guardsDeadline));
     }
 
     /**
-     * The lease is gone, or is being released: unsafe at once, and no renewal sent before can change that. This ends no PostgreSQL,
-     * and takes the deadline away from {@link DeadlineFence}: whoever calls has fenced, or does so next. The guard keeps its own.
+     * Records that the lease is lost or is being released. The lease becomes unsafe immediately, and no renewal that
+     * was sent earlier can change that. This method does not stop PostgreSQL, and it removes the deadline from
+     * {@link DeadlineFence}, so the caller must have fenced the server or must do so next. The guard keeps its own
+     * deadline.
      */
     public void end() {
         current.set(null);
     }
 
-    /** {@link #end}, unless another epoch has begun. */
+    /** Calls {@link #end}, unless a different epoch has started. */
     public void end(Epoch epoch) {
         current.updateAndGet(held -> held != null && held.epoch.equals(epoch) ? null : held);
     }
 
     /**
-     * To be called before a renewal is submitted, once for each command.
+     * Records the time at which a renewal is sent. Call this once for each renewal command, before submitting it.
      *
-     * @throws UncheckedIOException when the clock does not answer; nothing can be renewed then
+     * @throws UncheckedIOException if the clock cannot be read, in which case the lease cannot be renewed
      */
     public SentAt beginRenewal() {
-        // The tenure first: a lease that starts in between is not extended by this renewal.
+        // Read the tenure before the clock, so that this renewal does not extend a lease that starts in between.
         Tenure tenure = current.get();
         return new SentAt(tenure == null ? null : tenure.identity, clock.now());
     }
 
     /**
-     * As {@link #beginRenewal}, for one that may count for less time than the one before it. From now on nothing is safe for longer than this one
-     * will make it, and none that was sent before extends anything.
+     * Works like {@link #beginRenewal}, for a renewal that may be valid for less time than the previous one. The
+     * deadline is immediately capped at the one that this renewal will give, and renewals that were sent earlier no
+     * longer extend it.
      */
     public SentAt beginBoundRenewal(Duration duration, Duration margin) {
         Duration now = clock.now();
@@ -84,11 +90,12 @@ public final class LeaseClock {
     }
 
     /**
-     * The renewal was applied and the lease is held: it is safe until {@code sentAt + duration - margin}, or longer if it was
-     * already. A renewal of an earlier tenure changes nothing.
+     * Records that a renewal was applied and the lease is held. The lease is safe until
+     * {@code sentAt + duration - margin}, or until the current deadline if that is later. A renewal from an earlier
+     * tenure has no effect.
      *
-     * @param duration of the lease, as recorded with this renewal
-     * @return the deadline in force, for the guard; empty when no lease of that tenure is held
+     * @param duration the lease duration that was recorded with this renewal
+     * @return the deadline now in effect, for arming the guard; empty if the lease of that tenure is no longer held
      */
     public Optional<Duration> applied(SentAt sentAt, Duration duration, Duration margin) {
         Duration until = sentAt.deadline(duration, margin);
@@ -99,32 +106,39 @@ public final class LeaseClock {
     }
 
     /**
-     * The renewal that ends a pause is about to be sent. Until it is applied nobody can take the lease away; from then on it is worth
-     * what any renewal is: so its deadline holds already, whether its answer comes or not.
+     * Sets the deadline for the renewal that ends a pause, before that renewal is sent. The lease cannot be taken away
+     * until the renewal is applied, and expires as usual afterwards. Its deadline is therefore already valid, whether
+     * or not the response arrives.
      */
     public void bound(SentAt sentAt, Duration duration, Duration margin) {
         Optional<Duration> unused = applied(sentAt, duration, margin);
     }
 
-    /** The renewal belongs to the lease that is held: its application would extend it. */
+    /**
+     * Returns true if the renewal belongs to the lease that is currently held, so that applying it would extend the
+     * lease.
+     */
     public boolean isOf(SentAt sentAt) {
         Tenure held = current.get();
         return held != null && held.identity == sentAt.tenure();
     }
 
-    /** It may write now. */
+    /** Returns true if this node may accept writes now. */
     public boolean isSafe() {
         return remaining().isPresent();
     }
 
-    /** It may write now, and in this epoch. */
+    /** Returns true if this node may accept writes now, in the given epoch. */
     public boolean isSafeIn(Epoch epoch) {
         return isSafe() && epoch().equals(Optional.of(epoch));
     }
 
-    /** How long it may still write, always positive; empty when it may not, or when that is not known. */
+    /**
+     * Returns how much longer this node may accept writes, which is always positive. Returns empty if it may not, or if
+     * the clock cannot be read.
+     */
     public Optional<Duration> remaining() {
-        // The deadline before the clock: a thread that stood still in between counts that time as passed.
+        // Read the deadline before the clock, so that a stall between the two reads counts as elapsed time.
         Optional<Duration> until = deadline();
         if (until.isEmpty()) {
             return Optional.empty();
@@ -137,19 +151,25 @@ public final class LeaseClock {
         }
     }
 
-    /** Boot time until which it may write, also when that has passed; empty without a lease, or before its first renewal. */
+    /**
+     * Returns the boot time until which this node may accept writes, even if it has passed. Returns empty without a
+     * lease, or before its first renewal.
+     */
     public Optional<Duration> deadline() {
         Tenure held = current.get();
         return held == null ? Optional.empty() : Optional.ofNullable(held.writeUntil);
     }
 
-    /** The epoch of the lease that is held, safe or not; empty without one. */
+    /** Returns the epoch of the lease that is held, whether or not it is safe, or empty without a lease. */
     public Optional<Epoch> epoch() {
         Tenure held = current.get();
         return held == null ? Optional.empty() : Optional.of(held.epoch);
     }
 
-    /** One stretch of holding a lease. The identity tells it from another of the same epoch, before or after an end. */
+    /**
+     * One continuous period of holding a lease. The identity distinguishes it from an earlier or later tenure in the
+     * same epoch.
+     */
     private static final class Tenure {
         private final Object identity;
         private final Epoch epoch;
@@ -165,7 +185,10 @@ public final class LeaseClock {
             this.writeUntil = writeUntil;
         }
 
-        /** An adopted deadline goes over to the epoch that the log tells of; any other epoch starts without one. */
+        /**
+         * Returns the tenure for the given epoch. An adopted deadline carries over to the epoch that is read from the
+         * Raft log. Any other new epoch starts without a deadline.
+         */
         Tenure continuedAs(Epoch next) {
             if (epoch.equals(next)) {
                 return this;
@@ -178,7 +201,10 @@ public final class LeaseClock {
             return new Tenure(new Object(), epoch, until);
         }
 
-        /** Never backwards: what was promised to be safe stays so, also when the lease's duration was made shorter. */
+        /**
+         * Returns the tenure with the later of the two deadlines. A period that was declared safe stays safe, even if
+         * the lease duration has been shortened.
+         */
         Tenure extendedTo(Duration until) {
             boolean isLater = writeUntil == null || until.compareTo(writeUntil) > 0;
             return isLater ? new Tenure(identity, epoch, until) : this;

@@ -5,46 +5,53 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The guard outside the JVM, as the loop uses it: two processes, of which each ends PostgreSQL at a deadline whatever happens to the
- * agent. It is alive while one of them is. Called from the loop thread only; every call but {@link #ensureRunning} returns within
- * some milliseconds.
+ * The control loop's interface to the guard, which consists of two processes outside the JVM. Each of them kills
+ * PostgreSQL at a deadline, whatever happens to the agent. The guard is alive while at least one process is. Only the
+ * loop thread calls these methods, and all but {@link #ensureRunning} return within a few milliseconds.
  */
 public interface LeaseGuard {
 
-    /** What it does now. "Not known" counts as dead. */
+    /** Returns the current state of the guard. If the state cannot be determined, the guard counts as dead. */
     GuardView view();
 
     /**
-     * Starts a guard where none is alive, and waits for its first round, up to 3 s. Returns whether one is alive afterwards.
+     * Starts a guard if none is alive, and waits up to 3 s for its first round. Returns true if a guard is alive
+     * afterwards.
      *
-     * @param isReadOnly no process of this node's PostgreSQL can write: a new guard need not end what runs
+     * @param isReadOnly whether no PostgreSQL process on this node can write, so that a new guard need not kill the
+     *     running server
      */
     boolean ensureRunning(boolean isReadOnly);
 
     /**
-     * To be called several times in a second: puts back the one of the two that is missing. Does nothing where both are, and where none is: what
-     * a first one would act upon is for the book to judge.
+     * Restarts the missing guard process if exactly one is running. Call this several times a second. If none is
+     * running, this does nothing, because a first guard could kill the server and the rule table must decide that.
      *
-     * @return what {@link #view} would tell, from the same look
+     * @return the state that {@link #view} would return, from the same check
      */
     GuardView complete();
 
     /**
-     * Sets the deadline, in boot time; complete when it returns.
+     * Sets the deadline, in boot time. The deadline is in effect when this method returns.
      *
-     * @return false when it could not be written: then the former deadline still holds
+     * @return false if the deadline could not be written, in which case the previous one still applies
      */
     boolean arm(Duration deadline);
 
-    /** No lease: the server may run read-only, and nothing is to be ended. */
+    /** Notifies the guard that no lease is held. The server may run read-only, and must not be killed. */
     boolean markNoLease();
 
-    /** The cluster is paused: the lease cannot be taken away, and nothing is to be ended. */
+    /**
+     * Notifies the guard that the cluster is paused. The lease cannot be taken away, and the server must not be killed.
+     */
     boolean markPaused();
 
-    /** There is no server that it could watch: it leaves a moment later. The next {@link #ensureRunning} starts another. */
+    /**
+     * Instructs the guard to exit shortly, because there is no server to watch. The next {@link #ensureRunning} starts
+     * a new one.
+     */
     void dismiss();
 
-    /** The deadline that a living guard holds; empty when it holds none. */
+    /** Returns the deadline of a live guard, or empty if it has none. */
     Optional<Duration> armedUntil();
 }

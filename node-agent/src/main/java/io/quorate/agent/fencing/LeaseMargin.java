@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The margin that this node keeps: the recorded one, or more where its guard needs more than that pays for. Thread-safe and without
- * locks; round trips are told by one thread.
+ * Computes the lease margin of this node: the configured margin, or a larger one if the guard needs more time than that
+ * covers. This class is thread-safe and lock-free, but only one thread may record round trips.
  */
 public final class LeaseMargin {
     private static final int KEPT_ROUND_TRIPS = 100;
@@ -26,27 +26,34 @@ public final class LeaseMargin {
 
     private final Supplier<GuardStopTime> stopTime;
 
-    /** The oldest first; replaced as a whole. */
+    /** The recent round-trip times of renewals, oldest first. The list is replaced as a whole. */
     private volatile List<Duration> roundTrips = List.of();
 
-    /** The last one that was worked out: it is asked for several times in every turn of the loop. */
+    /** Caches the last report, which is requested several times in every loop iteration. */
     private volatile Optional<Reported> reported = Optional.empty();
 
     private record Reported(
             ClusterSettings settings, GuardStopTime stopTime, List<Duration> roundTrips, LeaseReport report) {
         @SuppressWarnings(
-                "ReferenceEquality") // none of them changes, and to compare what is in them would cost what is saved
+                "ReferenceEquality") // The compared values are immutable, and comparing their contents would cost as much as the cache saves.
         boolean isOf(ClusterSettings otherSettings, GuardStopTime otherTime, List<Duration> otherTrips) {
             return roundTrips == otherTrips && stopTime.equals(otherTime) && settings.equals(otherSettings);
         }
     }
 
-    /** @param stopTime what is known now; answers at once */
+    /**
+     * Creates the margin calculator.
+     *
+     * @param stopTime supplies the current stop time of the guard, without blocking
+     */
     public LeaseMargin(Supplier<GuardStopTime> stopTime) {
         this.stopTime = stopTime;
     }
 
-    /** Until the first trial the floor counts: a renewal waits for none, and an adopted deadline stays as it is. */
+    /**
+     * Returns the larger of the recorded margin and the margin that the guard needs. The floor applies until the first
+     * measurement, so a renewal never waits for one, and an adopted deadline stays unchanged.
+     */
     public Duration effective(Duration duration, Duration recorded) {
         Duration needed = LeaseArithmetic.leastMargin(duration, stopTime.get().counted());
         return needed.compareTo(recorded) > 0 ? needed : recorded;
@@ -79,25 +86,26 @@ public final class LeaseMargin {
         return effective(duration, settings.leaseMargin()).plus(covered.isNegative() ? Duration.ZERO : covered);
     }
 
-    /** Why this node must not become primary: its guard is too slow for this lease, or nobody knows how slow it is. */
+    /**
+     * Returns the reason why this node must not become the primary, if any: its guard is too slow for the lease
+     * duration, or has not been measured.
+     */
     public Optional<String> notElectableReason(ClusterSettings settings) {
         GuardStopTime known = stopTime.get();
         if (!known.isTried()) {
             return Optional.of(known.failure()
                     .map(reason -> "its guard " + LegacyText.NOT_TESTED + reason)
-                    .orElse("its guard has not been tried yet"));
+                    .orElse("the guard's stop time has not been measured yet"));
         }
         Duration margin = effective(settings.leaseDuration(), settings.leaseMargin());
         Duration least = LeaseArithmetic.leastDuration(margin, settings.renewalInterval());
         if (settings.leaseDuration().compareTo(least) >= 0) {
             return Optional.empty();
         }
-        return Optional.of("its guard needs up to " + known.counted().toMillis()
-                + " ms to end PostgreSQL: the lease would have to last " + least.toMillis() + " ms instead of "
-                + settings.leaseDuration().toMillis() + " ms");
+        return Optional.of("the guard needs up to " + known.counted().toMillis() + " ms to kill PostgreSQL, which requires a lease duration of " + least.toMillis() + " ms instead of " + settings.leaseDuration().toMillis() + " ms");
     }
 
-    /** A renewal was applied this long after it was sent. One thread only. */
+    /** Records the time from sending a renewal until it was applied. Only one thread may call this method. */
     public void renewed(Duration roundTrip) {
         List<Duration> before = roundTrips;
         int surplus = Math.max(0, before.size() + 1 - KEPT_ROUND_TRIPS);
@@ -105,7 +113,7 @@ public final class LeaseMargin {
                 .toList();
     }
 
-    /** What the arithmetic is made of here, and what it comes to. */
+    /** Returns the inputs and the results of the lease calculation on this node. */
     public LeaseReport report(ClusterSettings settings) {
         GuardStopTime known = stopTime.get();
         List<Duration> trips = roundTrips;

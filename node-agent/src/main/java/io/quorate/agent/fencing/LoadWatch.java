@@ -40,7 +40,11 @@ public final class LoadWatch implements AutoCloseable {
     /** Reads the server's {@code max_connections}. */
     @FunctionalInterface
     public interface ConnectionLimit {
-        /** @throws IOException if it cannot be read now */
+        /**
+         * Returns the value of {@code max_connections}.
+         *
+         * @throws IOException if the value cannot be read now
+         */
         int read() throws IOException, InterruptedException;
     }
 
@@ -79,7 +83,10 @@ public final class LoadWatch implements AutoCloseable {
         }
     }
 
-    /** The previous result stays in force if this check fails, and while sessions may outlive their postmaster. */
+    /**
+     * Updates the load report. The previous result stays in effect if this check fails, and while sessions may outlive
+     * their postmaster.
+     */
     private void check() throws InterruptedException {
         try {
             guard.replaceOutdated();

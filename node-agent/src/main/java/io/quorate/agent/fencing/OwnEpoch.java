@@ -6,7 +6,10 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
-/** Binds the lease clock to the epoch that the log says is this node's, and unbinds it when it no longer is. Owned by the loop thread. */
+/**
+ * Binds the lease clock to the epoch in which the Raft log shows this node as the lease holder, and unbinds it when the
+ * node loses the lease. Confined to the loop thread.
+ */
 public final class OwnEpoch {
     private final NodeId self;
     private final LeaseClock clock;
@@ -18,7 +21,12 @@ public final class OwnEpoch {
         this.clock = clock;
     }
 
-    /** @param state of a log that has been caught up with; at the first look it always has changed */
+    /**
+     * Updates the lease clock and returns true if the epoch that this node holds has changed. The first call always
+     * returns true.
+     *
+     * @param state the cluster state, from a Raft log that has caught up
+     */
     public boolean hasChanged(ClusterState state) {
         Optional<Epoch> own =
                 state.lease().filter(lease -> lease.holder().equals(self)).map(Lease::epoch);
@@ -29,14 +37,14 @@ public final class OwnEpoch {
         known.ifPresent(clock::end);
         known = own;
         if (state.lease().filter(Lease::isRenewed).isEmpty() || own.isEmpty()) {
-            // Also a deadline that was adopted: it was earned in a lease that has ended.
+            // This also clears an adopted deadline, which belongs to a lease that has ended.
             clock.end();
         }
         own.ifPresent(clock::startEpoch);
         return true;
     }
 
-    /** Empty without a lease. */
+    /** Returns the epoch of this node's lease, or empty if it holds none. */
     public Optional<Epoch> known() {
         return known;
     }

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The loop's hand on the {@link Guard}: what is not known counts as a guard that is dead. */
+/** Adapts {@link Guard} for the control loop. A guard whose state cannot be determined counts as dead. */
 public final class ProcessGuard implements LeaseGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessGuard.class);
 
@@ -34,7 +34,10 @@ public final class ProcessGuard implements LeaseGuard {
         return isAlive ? view(guard.order().orElse("")) : GuardView.DEAD;
     }
 
-    /** No order at all is a deadline that has passed: somebody has to tell the guard otherwise. */
+    /**
+     * Maps an instruction to the state of the guard. A missing instruction counts as a deadline that has passed, until
+     * the agent writes another one.
+     */
     private static GuardView view(String order) {
         return switch (order) {
             case GuardFiles.NO_LEASE -> GuardView.IDLE;
@@ -50,7 +53,7 @@ public final class ProcessGuard implements LeaseGuard {
                     .filter(deadline -> clock.now().compareTo(deadline) < 0)
                     .isPresent();
             if (!guard.isAlive() && isReadOnly && !isPending) {
-                // A new guard takes an old deadline, or none, as passed: it would end a server that cannot write.
+                // A new guard treats an old or missing deadline as passed, and would kill a server that cannot write.
                 guard.markNoLease();
             }
             return guard.ensureRunning();
@@ -73,7 +76,7 @@ public final class ProcessGuard implements LeaseGuard {
     private void putBack() {
         boolean unused = attempted(() -> {
             if (guard.complete()) {
-                LOG.atWarn().log("one of the two guards was missing; it has been started again");
+                LOG.atWarn().log("restarted a guard process: one of the two was missing");
             }
             return true;
         });
@@ -124,7 +127,7 @@ public final class ProcessGuard implements LeaseGuard {
         try {
             return attempt.getAsBoolean();
         } catch (UncheckedIOException failed) {
-            LOG.atError().setCause(failed).log("the guard could not be told, or not be started");
+            LOG.atError().setCause(failed).log("could not start the guard or write its instruction");
             return false;
         }
     }

@@ -4,12 +4,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a renewal was sent, read from the clock before it was submitted, and the tenure that it was sent in. A repeated attempt of
- * the same command keeps its value. Opaque: only {@link LeaseClock} makes and reads it.
+ * The time at which a renewal was sent, read before it was submitted, and the tenure in which it was sent. A retry of
+ * the same command keeps the same value. The value is opaque: only {@link LeaseClock} creates and reads it.
  */
 public final class SentAt {
     private final @Nullable Object tenure;
-    /** Boot time. */
+    /** The send time, on the boot-time clock. */
     private final Duration instant;
 
     SentAt(@Nullable Object tenure, Duration instant) {
@@ -17,13 +17,16 @@ public final class SentAt {
         this.instant = instant;
     }
 
-    /** Null when no lease was held. */
+    /** Returns the identity of the tenure, or null if no lease was held. */
     @Nullable
     Object tenure() {
         return tenure;
     }
 
-    /** Boot time until which this renewal, once applied, allows to write: what the guard is to be armed with. */
+    /**
+     * Returns the boot time until which this renewal allows writes once it is applied. The guard is armed with this
+     * deadline.
+     */
     public Duration deadline(Duration duration, Duration margin) {
         return instant.plus(duration).minus(margin);
     }

@@ -6,9 +6,10 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Estimates how long after the deadline a guard has signalled every process of the running server. The estimate is the greater of what the
- * guards measure now, and what the scheduler allows if all sessions begin to compute at once. The second part is needed because such a
- * burst also starves the agent, which then cannot react to a measurement any more. Not thread-safe.
+ * Estimates how long after the deadline a guard has signalled every process of the running server. The estimate is the
+ * greater of what the guards measure now, and what the scheduler allows if all sessions become CPU-bound at once. The
+ * second part is needed because such a burst also starves the agent, which then cannot react to a measurement any more.
+ * Not thread-safe.
  */
 final class ServerStopTime {
     /** The CPU time that a guard is charged regardless of the server's size: its own work and two scheduler time slices. */
@@ -31,12 +32,14 @@ final class ServerStopTime {
         }
     }
 
-    /** Forgets the measurements, because they belong to a server that no longer runs. */
+    /** Discards the measurements, because they belong to a server that no longer runs. */
     void reset() {
         measurements.clear();
     }
 
     /**
+     * Returns the estimated time that a guard needs to signal all processes of the server.
+     *
      * @param processes how many processes the server has
      * @param processors how many processors they can use
      * @param sessionWeight the CPU share of one session relative to that of a guard

@@ -12,15 +12,17 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 
 /**
- * The standing fence of one data directory: two empty directories named {@code standby.signal} and {@code recovery.signal}.
+ * The standing fence of a data directory: two empty directories named {@code standby.signal} and
+ * {@code recovery.signal}.
  *
- * <p>PostgreSQL looks only whether {@code standby.signal} exists, so every start by anyone comes up in recovery; a promotion has
- * to unlink that name and cannot unlink a directory, so it ends in FATAL. The lease holder puts a file in its place for the
- * milliseconds of its own promotion ({@link #lower}, {@link #raise}). {@code recovery.signal} is never lowered: in the moments in
- * which the other name is missing it turns every start into a FATAL instead of a writable server.
+ * <p>PostgreSQL checks only whether {@code standby.signal} exists, so the server always starts in recovery, however it
+ * is started. A promotion must unlink that name but cannot unlink a directory, so it fails with FATAL. The lease holder
+ * replaces the directory with a file for the few milliseconds of its own promotion ({@link #lower}, {@link #raise}).
+ * {@code recovery.signal} is never lowered: while the other name is missing, it makes every start fail with FATAL
+ * instead of producing a writable server.
  *
- * <p>Every change is durable when the method returns. Thread-safe: the fence may be restored while a promotion is under way, which
- * then fails.
+ * <p>Every change is durable when the method returns. This class is thread-safe. The fence may be restored during a
+ * promotion, which then fails.
  */
 public final class StandingFence {
     private static final String STANDBY = "standby.signal";
@@ -35,16 +37,17 @@ public final class StandingFence {
         this.owner = FileOwner.of(data);
     }
 
-    /** Both directories are in place. */
+    /** Returns true if both fence directories exist. */
     public boolean stands() {
         return isDirectory(STANDBY) && isDirectory(RECOVERY);
     }
 
     /**
-     * Quorate has put it here, and nobody has taken it off, whether it stands or is lowered. Nobody else makes directories of these names: they
-     * tell the cluster's data from others.
+     * Returns true if Quorate has fenced this data directory and the fence has not been removed, whether it is raised
+     * or lowered. No other program creates directories with these names, so they distinguish the cluster's data from
+     * foreign data.
      *
-     * @throws IOException when that is not known
+     * @throws IOException if this cannot be determined
      */
     public boolean isMarked() throws IOException {
         return isMarkedBy(RECOVERY) || isMarkedBy(STANDBY);
@@ -59,18 +62,23 @@ public final class StandingFence {
         }
     }
 
-    /** Nobody has made a standby of it, or begun a recovery. */
+    /**
+     * Returns true if neither signal file exists, so the data directory is not set up for standby mode or for recovery.
+     */
     public boolean isPlaceFree() {
         return Files.notExists(data.resolve(STANDBY), LinkOption.NOFOLLOW_LINKS)
                 && Files.notExists(data.resolve(RECOVERY), LinkOption.NOFOLLOW_LINKS);
     }
 
-    /** A promotion has taken the file of a lowered fence away (or somebody did). */
+    /**
+     * Returns true if {@code standby.signal} is missing, normally because a promotion has removed the file of a lowered
+     * fence.
+     */
     public boolean isPassed() {
         return Files.notExists(data.resolve(STANDBY), LinkOption.NOFOLLOW_LINKS);
     }
 
-    /** Puts both directories in place and removes a promote request that was left behind. Idempotent. */
+    /** Creates both fence directories and removes any leftover promote request. This method is idempotent. */
     public synchronized void restore() throws IOException {
         makeDirectory(RECOVERY);
         makeDirectory(STANDBY);
@@ -78,14 +86,17 @@ public final class StandingFence {
         sync();
     }
 
-    /** {@link #restore}, but for a directory that no server could be started in: it may be somebody's empty target of a clone. */
+    /**
+     * Calls {@link #restore} only if the directory contains a database cluster. Any other directory may be the empty
+     * target of a clone.
+     */
     public void restoreWhereData() throws IOException {
         if (Files.exists(data.resolve("PG_VERSION"))) {
             restore();
         }
     }
 
-    /** Lets exactly one promotion through: a file stands where the directory stood. */
+    /** Allows exactly one promotion, by replacing the {@code standby.signal} directory with a file. */
     public synchronized void lower() throws IOException {
         makeDirectory(RECOVERY);
         Files.deleteIfExists(data.resolve(PROMOTE));
@@ -96,15 +107,18 @@ public final class StandingFence {
         sync();
     }
 
-    /** After a promotion, or instead of one: the directory is back, whether the file has been taken or not. */
+    /**
+     * Recreates the {@code standby.signal} directory after a promotion or an abandoned attempt, whether or not the file
+     * has been removed.
+     */
     public synchronized void raise() throws IOException {
         makeDirectory(STANDBY);
         sync();
     }
 
     /**
-     * Takes the fence away for good, so that the directory starts writable without Quorate. Only for giving a directory back, which ends with
-     * the second deletion: until then every start fails.
+     * Removes the fence permanently, so that the server starts writable without Quorate. This is used only to detach a
+     * data directory. The second deletion completes the detachment, and every start fails until then.
      */
     public synchronized void removeForGood() throws IOException {
         Files.deleteIfExists(data.resolve(STANDBY));
@@ -114,7 +128,7 @@ public final class StandingFence {
 
     private void makeDirectory(String name) throws IOException {
         Path path = data.resolve(name);
-        // PostgreSQL itself may take a file away between two looks: a second attempt meets a settled state.
+        // PostgreSQL may remove the file between two checks. A retry then finds a stable state.
         for (int attempt = 0; !isDirectory(name); attempt++) {
             try {
                 Files.deleteIfExists(path);

@@ -20,8 +20,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Tries how long the guard needs: the real program, in a lease directory of its own, against processes that look like PostgreSQL's.
- * Takes 1 to 2 s, most of it waiting. What is left when the agent is killed meanwhile ends by itself, within a minute.
+ * Measures how long the guard needs to kill a server. It runs the real guard script, in a separate lease directory,
+ * against dummy processes that resemble those of PostgreSQL. A measurement takes 1 to 2 s, mostly waiting. If the agent
+ * is killed meanwhile, the remaining processes exit within a minute.
  */
 final class StopTimeTrial {
     static final int STAND_INS = 20;
@@ -32,15 +33,18 @@ final class StopTimeTrial {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(5);
     private static final Duration LONGEST_LEAVING = Duration.ofMillis(500);
 
-    /** So far ahead that the guard has read the deadline when it is due, as it has that of a lease. */
+    /**
+     * How far in the future the test deadline is set, so that the guard has read it before it is due, as with a real
+     * lease.
+     */
     private static final Duration AHEAD = Duration.ofMillis(300);
 
-    /** Both ends of a run are read with this resolution, rounded down. */
+    /** The resolution of the start and end times of a run. Both are rounded down. */
     private static final Duration RESOLUTION = Duration.ofMillis(10);
 
     /**
-     * The last word comes from here, and not from the JVM, which on a busy machine learns of an end late. Sleepers that nobody ends
-     * end by themselves.
+     * The script that simulates a server. It reports the exit time itself, because the JVM notices an exit late on a
+     * busy machine. Dummy processes that are not killed exit on their own.
      */
     private static final String SERVER = """
             cd "$1/data" || exit 1
@@ -62,7 +66,11 @@ final class StopTimeTrial {
     private final BootId boot;
     private final GuardFiles files;
 
-    /** @param directory of this trial alone; what an earlier one has left there is removed */
+    /**
+     * Creates a measurement.
+     *
+     * @param directory a directory that only this measurement uses; any leftovers of an earlier one are removed
+     */
     StopTimeTrial(GuardProgram program, Path directory, BootClock clock, BootId boot) {
         this.program = program;
         this.directory = directory;
@@ -72,16 +80,16 @@ final class StopTimeTrial {
     }
 
     /**
-     * How long after its deadline each run took.
+     * Returns, for each run, the time from the deadline until all dummy processes had exited.
      *
-     * @throws IOException if it could not be tried; the message is for people
-     * @throws UncheckedIOException the same, from files that cannot be read or written
+     * @throws IOException if the measurement failed; the message is meant for the operator
+     * @throws UncheckedIOException if the measurement failed because a file could not be read or written
      */
     List<Duration> run() throws IOException, InterruptedException {
         clear();
         files.createDirectory();
         Path data = Files.createDirectory(directory.resolve("data"));
-        // The name that a process has is that of the link.
+        // The dummy processes take their name from this link.
         Files.createSymbolicLink(directory.resolve("postgres"), sleep());
         files.writeOrder(GuardFiles.NO_LEASE);
         Process guard = program.start(data, directory.resolve("lease"), SEAT);
@@ -98,7 +106,10 @@ final class StopTimeTrial {
         }
     }
 
-    /** A guard that still looks for what may be left of the last run would find the next one's. */
+    /**
+     * Waits until the guard is idle. A guard that is still searching for processes of the last run would kill those of
+     * the next run.
+     */
     private void awaitRest(Process guard) throws IOException, InterruptedException {
         files.writeOrder(GuardFiles.NO_LEASE);
         Duration ordered = clock.now();
@@ -116,9 +127,9 @@ final class StopTimeTrial {
         DataDirectoryProcesses processes =
                 new DataDirectoryProcesses(data, LastServer.in(directory.resolve("lease"), boot), () -> false);
         try (BufferedReader answer = server.inputReader(StandardCharsets.US_ASCII)) {
-            awaitReady(server, () -> processes.all().size() == STAND_INS, "what stands in for PostgreSQL");
+            awaitReady(server, () -> processes.all().size() == STAND_INS, "the dummy PostgreSQL server");
             // Records the postmaster, so that the guard takes the same path as with a real server.
-            awaitReady(server, () -> processes.postmaster().isPresent(), "the stand-in for the postmaster");
+            awaitReady(server, () -> processes.postmaster().isPresent(), "the dummy postmaster");
             long ticks = clock.now().plus(AHEAD).toMillis() / RESOLUTION.toMillis();
             Duration deadline = RESOLUTION.multipliedBy(ticks);
             files.writeOrder(GuardFiles.valueOf(deadline));
@@ -131,7 +142,7 @@ final class StopTimeTrial {
 
     private static Duration bootTime(String line) throws IOException {
         if (line == null || !line.matches("[0-9]{1,12}\\.[0-9]{2}")) {
-            throw new IOException("what stands in for PostgreSQL did not tell when it was gone");
+            throw new IOException("the dummy PostgreSQL server did not report its exit time");
         }
         return RESOLUTION.multipliedBy(Long.parseLong(line.replace(".", "")));
     }
@@ -166,7 +177,7 @@ final class StopTimeTrial {
                 .map(Path::of)
                 .filter(Files::isExecutable)
                 .findFirst()
-                .orElseThrow(() -> new IOException("neither /bin/sleep nor /usr/bin/sleep is there"));
+                .orElseThrow(() -> new IOException("neither /bin/sleep nor /usr/bin/sleep exists"));
     }
 
     private void clear() throws IOException {

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries on a thread {@code guard-trial} how long the guard needs on this machine: when the agent starts, and every 10 minutes; every
- * 10 s while the answer is missing or bad, since a machine that was busy may be at rest again. {@link #current} never waits.
+ * Measures, on the thread {@code guard-trial}, how long the guard needs to kill a server on this machine. It measures
+ * when the agent starts and then every 10 minutes. While the result is missing or slow it measures every 10 s, because
+ * a busy machine may have become idle. {@link #current} never blocks.
  */
 public final class StopTimeWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StopTimeWatch.class);
@@ -27,12 +28,16 @@ public final class StopTimeWatch implements AutoCloseable {
     private volatile GuardStopTime current;
     private volatile Duration firstDelay = Duration.ZERO;
 
-    /** One trial; it throws when it told nothing. */
+    /** Performs one measurement, and throws an exception if it produces no result. */
     interface Trial {
         List<Duration> run() throws IOException, InterruptedException;
     }
 
-    /** @param leaseDirectory of the node; trials take place in a directory of their own below it */
+    /**
+     * Creates the monitor without starting it.
+     *
+     * @param leaseDirectory the lease directory of the node; measurements use a separate subdirectory
+     */
     public StopTimeWatch(
             Path script,
             List<String> realTimePrefix,
@@ -56,23 +61,23 @@ public final class StopTimeWatch implements AutoCloseable {
         thread.setDaemon(true);
     }
 
-    /** Begins the first trial after this long. Once. */
+    /** Starts the thread, which makes the first measurement after the given delay. Call this only once. */
     public void start(Duration delay) {
         firstDelay = delay;
         thread.start();
     }
 
-    /** What is known now. */
+    /** Returns the latest result. */
     public GuardStopTime current() {
         return current;
     }
 
-    /** Returns when the first trial has ended, whether it told something or not; after this long at the latest. */
+    /** Waits until the first measurement has finished, successfully or not, or until the timeout expires. */
     public void awaitFirst(Duration longest) throws InterruptedException {
         boolean unused = first.await(longest.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Ends the trials; does not wait for one under way, which ends by itself. */
+    /** Stops measuring. Does not wait for a measurement in progress, which finishes on its own. */
     @Override
     public void close() {
         thread.interrupt();
@@ -97,7 +102,7 @@ public final class StopTimeWatch implements AutoCloseable {
         } catch (IOException | RuntimeException failed) {
             current = before.afterFailure(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
             if (!before.failure().equals(current.failure())) {
-                LOG.atWarn().setCause(failed).log("how long the guard needs could not be tried; trying again");
+                LOG.atWarn().setCause(failed).log("could not measure the guard's stop time; retrying");
             }
         }
         first.countDown();
@@ -109,13 +114,13 @@ public final class StopTimeWatch implements AutoCloseable {
         return isInDoubt ? PAUSE_IN_DOUBT : PAUSE;
     }
 
-    /** The first result, and every one that changes what is counted with. */
+    /** Logs the first result, and every result that changes the assumed stop time. */
     private static void tell(GuardStopTime before, GuardStopTime now) {
         if (!before.isTried() || !before.counted().equals(now.counted())) {
             LOG.atInfo()
                     .addKeyValue("runs", now.runs())
                     .addKeyValue("counted", now.counted())
-                    .log("how long the guard needs after a deadline was tried");
+                    .log("measured how long the guard needs to kill PostgreSQL after a deadline");
         }
     }
 }

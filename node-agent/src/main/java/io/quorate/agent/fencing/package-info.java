@@ -1,6 +1,6 @@
 /**
- * What keeps a node from writing without a lease: the lease clock, the guard outside the JVM, the deadline thread and the standing
- * fence. Each works when the others fail.
+ * Prevents a node from accepting writes without a lease. The mechanisms are the lease clock, the guard outside the JVM,
+ * the deadline thread and the standing fence. Each works even if the others fail.
  *
  * <p>Start reading at {@link io.quorate.agent.fencing.LeaseClock}.
  */

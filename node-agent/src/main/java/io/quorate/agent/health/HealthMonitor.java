@@ -25,14 +25,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the {@link ServerHealth}, logs the conditions that begin and end, and requests a switchover when only the primary is out of disk space.
- * The switchover is the one that an operator can request, with the same guards in the Raft log.
+ * Polls the {@link ServerHealth}, logs each condition when it begins and ends, and requests a switchover when only the
+ * primary is out of disk space. This is the same switchover that an operator can request, with the same preconditions
+ * in the Raft log.
  */
 public final class HealthMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HealthMonitor.class);
     private static final Duration TICK = Duration.ofMillis(250);
 
-    /** Lets standbys that fill up together with the primary report it. */
+    /**
+     * The delay before requesting a switchover. It gives standbys whose disks fill up together with the primary's the
+     * time to report that.
+     */
     private static final Duration BEFORE_SWITCHOVER = Duration.ofSeconds(5);
 
     private static final Duration BETWEEN_SWITCHOVERS = Duration.ofMinutes(1);
@@ -47,7 +51,11 @@ public final class HealthMonitor implements AutoCloseable {
     private Set<HealthCondition> logged = Set.of();
     private long earliestSwitchover = System.nanoTime();
 
-    /** @param server empty on a witness */
+    /**
+     * Creates the monitor without starting it.
+     *
+     * @param server the health checks of the local server; empty on a witness
+     */
     public HealthMonitor(
             NodeId self,
             Optional<ServerHealth> server,
@@ -74,7 +82,7 @@ public final class HealthMonitor implements AutoCloseable {
     }
 
     private static void logFailure(Exception e) {
-        LOG.atError().setCause(e).log("the health monitor failed, and continues");
+        LOG.atError().setCause(e).log("the health check failed unexpectedly, will retry");
     }
 
     private void logChanges(List<HealthIssue> issues) {
@@ -86,7 +94,7 @@ public final class HealthMonitor implements AutoCloseable {
         logged.stream()
                 .filter(condition -> !present.contains(condition))
                 .forEach(condition ->
-                        LOG.atInfo().addKeyValue("node", self).log("no longer reported: {}", condition.summary()));
+                        LOG.atInfo().addKeyValue("node", self).log("health condition cleared: {}", condition.summary()));
         logged = present;
     }
 
@@ -109,14 +117,14 @@ public final class HealthMonitor implements AutoCloseable {
                 self + " (out of disk space)");
         ProposalOutcome outcome = proposals.propose(command, PROPOSAL).join();
         earliestSwitchover = now + (outcome.isApplied() ? BETWEEN_SWITCHOVERS : BEFORE_SWITCHOVER).toNanos();
-        String what = "requests a switchover to " + target.get() + ", because the primary is out of disk space";
+        String what = "requested a switchover to " + target.get() + ", because the primary is out of disk space";
         LOG.atWarn().addKeyValue("node", self).addKeyValue("outcome", outcome).log(what);
         if (outcome.isApplied()) {
             journal.note(Note.of(state.lastEpoch(), EventCode.DISK_SWITCHOVER, what));
         }
     }
 
-    /** Does not wait: a probe that is running ends at its own time limit. */
+    /** Stops the monitor without waiting. A running probe ends at its own timeout. */
     @Override
     public void close() {
         boolean unused = task.execute(() -> server.ifPresent(ServerHealth::close));

@@ -40,16 +40,21 @@ public final class RaftSpace implements AutoCloseable {
     private final Watch state = new Watch();
     private volatile boolean hasStoppedServer;
 
-    /** @param recovery the name of the quorum recovery that created the Raft group; empty for the first group */
+    /**
+     * Creates the disk space monitor without starting it.
+     *
+     * @param recovery the name of the quorum recovery that created the Raft group; empty for the first group
+     */
     public RaftSpace(AgentConfig config, String recovery) {
         this.config = config;
         this.directory = new RaftDirectory(config.directories().raft(), config.cluster(), recovery);
     }
 
     /**
-     * Releases space before the agent writes its first file. The Raft group is not known yet, so every group's directory is searched.
+     * Releases reserved disk space before the agent writes its first file. The Raft group is not known yet, so every
+     * group's directory is searched for the reserve.
      *
-     * @return why Raft must not be started
+     * @return the reason why Raft must not be started, or empty if there is enough space
      */
     public static Optional<String> prepareStart(AgentConfig config) {
         try {
@@ -89,13 +94,21 @@ public final class RaftSpace implements AutoCloseable {
         return Volume.device(one) == Volume.device(other);
     }
 
-    /** @param isServerStarting whether PostgreSQL is about to be started or promoted */
+    /**
+     * Starts checking the Raft volume and the state volume.
+     *
+     * @param isServerStarting returns whether PostgreSQL is about to be started or promoted
+     */
     public void start(AgentLoop loop, BooleanSupplier isServerStarting) {
         raft.start(() -> checkRaft(loop, isServerStarting));
         state.start(() -> checkState(isServerStarting));
     }
 
-    /** Any other file in the Raft directory would make an empty one look used, so a reserve there lies in the group's directory. */
+    /**
+     * Adjusts the reserve on the Raft volume, and kills PostgreSQL or stops the agent if space runs out. A reserve
+     * inside the Raft directory is placed in the group's subdirectory, because a file anywhere else would make an empty
+     * Raft directory appear used.
+     */
     private Optional<HealthIssue> checkRaft(AgentLoop loop, BooleanSupplier isServerStarting) throws IOException {
         if (raft.reserve.isEmpty()) {
             Path stateDirectory = config.directories().state();
@@ -110,7 +123,7 @@ public final class RaftSpace implements AutoCloseable {
         if (found.isExhausted()) {
             loop.fence(noSpace(found));
         } else if (hasStoppedServer && found.allowsServerStart()) {
-            loop.fence("disk space is available again, and the next agent starts PostgreSQL: " + found.describe());
+            loop.fence("disk space is available again, so the agent is exiting and will start PostgreSQL after its restart: " + found.describe());
         } else if (!hasStoppedServer
                 && found.isDownToAgentShare()
                 && config.postgres().isPresent()) {
@@ -157,12 +170,12 @@ public final class RaftSpace implements AutoCloseable {
         return wal.isPresent() && isOneVolume(wal.get(), other);
     }
 
-    /** Returns the latest findings. May be called from any thread. */
+    /** Returns the disk space issues from the latest check. This method may be called from any thread. */
     public List<HealthIssue> issues() {
         return Stream.concat(raft.issue.stream(), state.issue.stream()).toList();
     }
 
-    /** Returns whether PostgreSQL was killed for lack of space. This agent does not start it again. */
+    /** Returns true if PostgreSQL was killed for lack of disk space. This agent process does not start it again. */
     public boolean hasStoppedServer() {
         return hasStoppedServer;
     }
@@ -179,7 +192,10 @@ public final class RaftSpace implements AutoCloseable {
         Optional<HealthIssue> run() throws IOException;
     }
 
-    /** Each volume has its own task, so that a state directory that hangs does not delay the reserve of the Raft log. */
+    /**
+     * Holds the reserve and the latest result for one volume. Each volume has its own task, so that a hanging state
+     * directory does not delay the reserve of the Raft log.
+     */
     private static final class Watch {
         private Optional<DiskReserve> reserve = Optional.empty();
         private volatile Optional<HealthIssue> issue = Optional.empty();

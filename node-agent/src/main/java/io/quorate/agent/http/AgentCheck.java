@@ -9,8 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * HAProxy's {@code agent-check} (its manual, section 5.2): a line with the path of a health check, as its {@code agent-send} says, is answered
- * by a line that says what to do with the server. No request in HTTP begins with a slash: all others are left to the next handler.
+ * Implements HAProxy's {@code agent-check} (HAProxy manual, section 5.2). HAProxy sends a line with the path of a
+ * health check, as configured in {@code agent-send}, and receives a line with the state to set for the server. An HTTP
+ * request never starts with a slash, so all other input is passed to the next handler.
  */
 final class AgentCheck extends ByteToMessageDecoder {
     private static final byte SLASH = '/';
@@ -37,15 +38,16 @@ final class AgentCheck extends ByteToMessageDecoder {
             isAnswered = true;
             checks.ask(line.strip(), context.channel(), word -> answer(context, word));
         } else if (!isAnswered && read.readableBytes() > longestLine) {
-            answer(context, "fail #the line is longer than " + longestLine + " bytes");
+            answer(context, "fail #the request line is longer than " + longestLine + " bytes");
         }
         if (isAnswered) {
-            // A socket that is closed with something unread takes the answer back.
+            // Discard further input, because closing a socket with unread data resets the connection and can lose the
+            // response.
             read.skipBytes(read.readableBytes());
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // A client that does not take its answer is its own trouble.
+    @SuppressWarnings("FutureReturnValueIgnored") // A failure to deliver the response affects only the client.
     private void answer(ChannelHandlerContext context, String word) {
         isAnswered = true;
         SocketChannel channel = (SocketChannel) context.channel();
@@ -53,7 +55,7 @@ final class AgentCheck extends ByteToMessageDecoder {
                 .addListener(sent -> channel.shutdownOutput());
     }
 
-    /** Reset by the other side, most of the time. */
+    /** Closes the connection. The usual cause is a connection reset by the peer. */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored")
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {

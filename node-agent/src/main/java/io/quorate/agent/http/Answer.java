@@ -1,11 +1,11 @@
 package io.quorate.agent.http;
 
 /**
- * What goes back.
+ * An HTTP response.
  *
- * @param code of HTTP
- * @param type of the text, as HTTP names it
- * @param text empty when only the code was asked for
+ * @param code the HTTP status code
+ * @param type the media type of the body
+ * @param text the body; empty if only the status code was requested
  */
 record Answer(int code, String type, String text) {
     static final String JSON = "application/json";
@@ -18,7 +18,7 @@ record Answer(int code, String type, String text) {
     static final int DEFECT = 500;
     static final int NO = 503;
 
-    /** A sentence for whoever asked. */
+    /** Returns a plain-text response that consists of one message. */
     static Answer sentence(int code, String text) {
         return new Answer(code, PLAIN, text + "\n");
     }

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** From a request's first line to the answer. Waits for nobody, as its supplier does not. */
+/** Maps an HTTP request line to its response. It never blocks, provided that the snapshot supplier does not. */
 public final class Answers {
     static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS");
 
@@ -21,12 +21,16 @@ public final class Answers {
     private final Map<String, HealthCheck> checks = new LinkedHashMap<>();
     private final Map<String, Document> documents = new LinkedHashMap<>();
 
-    /** Without a site for people. */
+    /** Creates a router without a web page. */
     public Answers(Supplier<NodeSnapshot> sights) {
         this(sights, (path, parameters) -> Optional.empty());
     }
 
-    /** @param sights takes one from memory */
+    /**
+     * Creates a router that also serves the given web page.
+     *
+     * @param sights supplies a snapshot of the node from memory
+     */
     public Answers(Supplier<NodeSnapshot> sights, Site site) {
         this.sights = sights;
         this.site = site;
@@ -42,21 +46,25 @@ public final class Answers {
         return site;
     }
 
-    /** @param target path and query, as the request has them */
+    /**
+     * Returns the response to an HTTP request.
+     *
+     * @param target the path and query string of the request
+     */
     Answer answer(String method, String target) {
         if (!METHODS.contains(method)) {
             return Answer.sentence(
                     Answer.READ_ONLY,
-                    method
-                            + " is not possible: nothing can be changed here. Use clusterctl: switchover, failover, pause, resume.");
+                    "method " + method + " is not allowed: this interface is read-only. Use clusterctl for switchover, failover, pause and resume.");
         }
         Answer answer = read(target, method.equals(GET), sights);
         return method.equals(GET) ? answer : answer.withoutText();
     }
 
     /**
-     * The same answer for HAProxy's agent-check: "up ready" for a yes, "down" for a no. Its sessions end with that word. So a "no" that may
-     * be one for "not known", as after the agent's start, is only a remark, which changes nothing.
+     * Returns the response for HAProxy's agent-check: "up ready" if the check passes, and "down" if it fails. "down"
+     * terminates HAProxy's sessions. So if the check may have failed only because the state is unknown, as just after
+     * the agent starts, the response is a comment that changes nothing.
      */
     String word(String target) {
         try {
@@ -68,8 +76,8 @@ public final class Answers {
                 default -> "fail #" + answer.text().strip();
             };
         } catch (RuntimeException bug) {
-            LOG.atError().setCause(bug).addKeyValue("path", target).log("an agent-check could not be answered");
-            return "#a defect of Quorate";
+            LOG.atError().setCause(bug).addKeyValue("path", target).log("could not process an agent-check request");
+            return "#internal error in Quorate";
         }
     }
 
@@ -81,7 +89,7 @@ public final class Answers {
             path = decoder.path();
             parameters = decoder.parameters();
         } catch (IllegalArgumentException e) {
-            return Answer.sentence(Answer.MALFORMED, "'" + target + "' is no path: " + e.getMessage());
+            return Answer.sentence(Answer.MALFORMED, "invalid path '" + target + "': " + e.getMessage());
         }
         HealthCheck check = checks.get(path);
         Document document = documents.get(path);
@@ -93,8 +101,7 @@ public final class Answers {
         }
         return Answer.sentence(
                 Answer.UNKNOWN_PATH,
-                "'" + path + "' is not known: allowed is " + String.join(" ", checks.keySet()) + " "
-                        + String.join(" ", documents.keySet()) + " " + Site.PATH);
+                "unknown path '" + path + "': expected one of " + String.join(" ", checks.keySet()) + " " + String.join(" ", documents.keySet()) + " " + Site.PATH);
     }
 
     private static Answer check(

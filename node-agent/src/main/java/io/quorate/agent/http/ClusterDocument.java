@@ -10,7 +10,7 @@ import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
 import java.util.Optional;
 
-/** The nodes that have a PostgreSQL, in the shape of Patroni's {@code /cluster}. */
+/** Lists the nodes that run PostgreSQL, in the format of Patroni's {@code /cluster}. */
 final class ClusterDocument {
     private static final long FIRST_TIMELINE = 1;
 
@@ -54,7 +54,10 @@ final class ClusterDocument {
         }
     }
 
-    /** Of a node that says nothing, the last that is known: whoever reads this counts on a number. */
+    /**
+     * Returns the timeline of the member. For a node that is not reporting, this is the last known timeline, because
+     * consumers expect a number.
+     */
     private static long timeline(Member member, NodeSnapshot snapshot) {
         return snapshot.lastStatusOf(member.id())
                 .flatMap(NodeStatus::timeline)

@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Everybody who is connected, the eldest first. A request takes milliseconds, so whoever has been here for long is slow: when there are too
- * many, or after some seconds, the eldest has to go, and nobody else notices. Used on the server's thread only.
+ * Tracks the open connections, oldest first. A request takes milliseconds, so an old connection belongs to a slow
+ * client. The oldest connection is closed when there are too many, and any connection is closed after a few seconds,
+ * without affecting other clients. Confined to the server's thread.
  */
 final class Connections extends ChannelInitializer<SocketChannel> {
     private static final int LONGEST_LINE = 4096;
@@ -28,14 +29,21 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     private final Runnable onChange;
     private final int most;
     private final Duration longest;
-    /** Each with the timer that ends it. */
+    /** The open connections, each with the timer that closes it. */
     private final Map<Channel, Future<?>> open = new LinkedHashMap<>();
 
-    /** Those of pages, which go before any other: a browser connects anew by itself, a health check has failed. */
+    /**
+     * The keep-alive connections of the web page. They are closed first, because a browser reconnects automatically,
+     * whereas a closed health check counts as failed.
+     */
     private final Set<Channel> kept = new LinkedHashSet<>();
 
     private interface Protocol {
-        /** @param renew makes this connection the youngest again */
+        /**
+         * Installs the protocol's handlers on a new connection.
+         *
+         * @param renew restarts the connection's timer and makes it the newest connection
+         */
         void speak(ChannelPipeline pipeline, Runnable renew);
     }
 
@@ -44,8 +52,11 @@ final class Connections extends ChannelInitializer<SocketChannel> {
     }
 
     /**
-     * @param most at a time
-     * @param longest that one may last, from the first packet, or the last answer to a page
+     * Creates a tracker for HTTP connections with the given limits.
+     *
+     * @param most the maximum number of concurrent connections
+     * @param longest the maximum age of a connection, measured from its first packet or from the last response to the
+     *     web page
      */
     Connections(Answers answers, int most, Duration longest) {
         this(answers, new HeldChecks(answers), most, longest);
@@ -62,7 +73,7 @@ final class Connections extends ChannelInitializer<SocketChannel> {
         this.longest = longest;
     }
 
-    /** Of those who are told the role, and ask nothing. */
+    /** Creates the tracker for the role port, whose clients receive the node's role without sending a request. */
     static Connections forRole(Supplier<NodeSnapshot> snapshots) {
         return new Connections((pipeline, renew) -> pipeline.addLast(new RoleWord(snapshots)), () -> {}, MOST, LONGEST);
     }
@@ -104,7 +115,7 @@ final class Connections extends ChannelInitializer<SocketChannel> {
                 .addLast(new OneRequest(answers));
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // Nobody waits for it.
+    @SuppressWarnings("FutureReturnValueIgnored") // There is no need to wait for the close to complete.
     private static void end(Channel channel) {
         channel.close();
     }

@@ -4,17 +4,18 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * What is answered with 200 and a text, whatever the node is. Paths and shapes are Patroni's where it has them.
+ * An endpoint that responds with status 200 and a body, whatever the role of the node. Paths and formats follow Patroni
+ * where it has an equivalent.
  *
- * @param type of the text, as HTTP names it
+ * @param type the media type of the body
  */
 record Document(String path, String meaning, String type, Function<NodeSnapshot, String> writer) {
     static final List<Document> ALL = List.of(
-            new Document("/patroni", "This node: server, role, positions.", Answer.JSON, StatusDocument::of),
-            new Document("/cluster", "All nodes that have a PostgreSQL.", Answer.JSON, ClusterDocument::of),
-            new Document("/history", "Each promotion, the oldest first.", Answer.JSON, HistoryDocument::of),
-            new Document("/metrics", "Figures for Prometheus.", Gauges.TYPE, Metrics::of),
-            new Document("/openapi.json", "This interface, as OpenAPI describes one.", Answer.JSON, OpenApi::of));
+            new Document("/patroni", "The server state, role and WAL positions of this node.", Answer.JSON, StatusDocument::of),
+            new Document("/cluster", "All nodes that run PostgreSQL.", Answer.JSON, ClusterDocument::of),
+            new Document("/history", "All promotions, oldest first.", Answer.JSON, HistoryDocument::of),
+            new Document("/metrics", "Metrics for Prometheus.", Gauges.TYPE, Metrics::of),
+            new Document("/openapi.json", "The OpenAPI description of this interface.", Answer.JSON, OpenApi::of));
 
     String text(NodeSnapshot snapshot) {
         return writer.apply(snapshot);

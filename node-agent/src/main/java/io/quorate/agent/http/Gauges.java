@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Figures of one moment, each with one value, on their way into Prometheus' text format. */
+/** Collects gauges with one value each, and writes them in the Prometheus text format. */
 final class Gauges {
     static final String TYPE = PrometheusTextFormatWriter.CONTENT_TYPE;
 
@@ -32,7 +32,7 @@ final class Gauges {
         add(labels, name, help, isSo ? 1 : 0);
     }
 
-    /** What is not known is left out. */
+    /** Adds a gauge, or omits it if its value is unknown. */
     void add(Labels labels, String name, String help, Optional<? extends Number> value) {
         value.ifPresent(known -> add(labels, name, help, known));
     }
@@ -52,7 +52,7 @@ final class Gauges {
         try {
             PrometheusTextFormatWriter.create().write(text, new MetricSnapshots(all));
         } catch (IOException e) {
-            throw new UncheckedIOException("writing into memory", e);
+            throw new UncheckedIOException("could not write the metrics to a memory buffer", e);
         }
         return text.toString(StandardCharsets.UTF_8);
     }

@@ -4,12 +4,13 @@ import java.util.List;
 import java.util.function.BiPredicate;
 
 /**
- * A question that is answered by a code: 200 for yes, 503 for no and for "not known".
+ * A health check. It responds with status 200 if its condition holds, and with 503 if it does not or the state is
+ * unknown.
  *
- * @param meaning when the answer is yes
- * @param heedsTags the answer is no when it is asked for a tag, which none of our nodes has. Patroni passes over tags where it is asked
- *     for the primary, and by whoever looks after its process
- * @param paths all that ask it
+ * @param meaning describes when the check passes
+ * @param heedsTags whether the check fails if the request asks for a tag, which Quorate nodes do not have. Patroni
+ *     ignores tags in the primary checks and in the checks for process supervisors
+ * @param paths all paths that run this check
  */
 record HealthCheck(String meaning, BiPredicate<NodeSnapshot, Query> condition, boolean heedsTags, List<String> paths) {
     static HealthCheck of(String meaning, BiPredicate<NodeSnapshot, Query> condition, String... paths) {
@@ -20,7 +21,7 @@ record HealthCheck(String meaning, BiPredicate<NodeSnapshot, Query> condition, b
         return new HealthCheck(meaning, condition, false, paths);
     }
 
-    /** The same question of whoever could also be primary. */
+    /** Returns a condition that also holds on the primary. */
     static BiPredicate<NodeSnapshot, Query> orPrimary(BiPredicate<NodeSnapshot, Query> condition) {
         return condition.or((snapshot, query) -> snapshot.isPrimary());
     }

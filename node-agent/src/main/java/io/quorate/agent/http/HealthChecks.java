@@ -7,12 +7,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * All health checks. Paths and meanings are Patroni's (its manual, "Patroni REST API"), so that what was configured for it works here.
+ * Defines all health checks. Their paths and meanings follow Patroni (see "Patroni REST API" in its manual), so that
+ * existing configurations keep working.
  */
 final class HealthChecks {
     static final List<HealthCheck> ALL = List.of(
             HealthCheck.of(
-                            "Clients can write on this node: it holds the lease, its server is primary and lets them in.",
+                            "This node accepts writes: it holds the lease, and its server is the primary and accepts connections.",
                             (snapshot, query) -> snapshot.isPrimary(),
                             "/",
                             "/primary",
@@ -21,42 +22,41 @@ final class HealthChecks {
                             "/leader")
                     .whateverTags(),
             HealthCheck.of(
-                    "Never: no cluster of Quorate follows another one.",
+                    "Always fails, because Quorate does not support standby clusters.",
                     (snapshot, query) -> false,
                     "/standby-leader",
                     "/standby_leader"),
-            HealthCheck.of("Clients can read on this standby.", HealthChecks::isReplica, "/replica"),
-            HealthCheck.of("As /replica, or /primary.", HealthCheck.orPrimary(HealthChecks::isReplica), "/read-only"),
+            HealthCheck.of("This node is a standby that accepts read-only connections.", HealthChecks::isReplica, "/replica"),
+            HealthCheck.of("Either /replica or /primary passes.", HealthCheck.orPrimary(HealthChecks::isReplica), "/read-only"),
             HealthCheck.of(
-                    "As /replica, and each acknowledged write has reached this standby.",
+                    "/replica passes, and every acknowledged write has reached this standby.",
                     HealthChecks::isSynchronous,
                     "/synchronous",
                     "/sync"),
             HealthCheck.of(
-                    "As /synchronous, or /primary.",
+                    "Either /synchronous or /primary passes.",
                     HealthCheck.orPrimary(HealthChecks::isSynchronous),
                     "/read-only-sync",
                     "/read-only-synchronous"),
             HealthCheck.of(
-                    "As /replica, and this standby is one of those that writes wait for.",
+                    "/replica passes, and this standby is one of the synchronous standbys that commits wait for.",
                     HealthChecks::isInQuorum,
                     "/quorum"),
             HealthCheck.of(
-                    "As /quorum, or /primary.", HealthCheck.orPrimary(HealthChecks::isInQuorum), "/read-only-quorum"),
+                    "Either /quorum or /primary passes.", HealthCheck.orPrimary(HealthChecks::isInQuorum), "/read-only-quorum"),
             HealthCheck.of(
-                    "As /replica, and no write waits for this standby.",
+                    "/replica passes, and commits do not wait for this standby.",
                     HealthChecks::isAsynchronous,
                     "/asynchronous",
                     "/async"),
-            HealthCheck.of("PostgreSQL answers on this node, whatever its role.", HealthChecks::answers, "/health"),
+            HealthCheck.of("PostgreSQL responds on this node, in any role.", HealthChecks::answers, "/health"),
             HealthCheck.of(
-                            "The agent's loop has gone round lately, or the cluster is paused.",
+                            "The agent's control loop has run recently, or the cluster is paused.",
                             HealthChecks::isAlive,
                             "/liveness")
                     .whateverTags(),
             HealthCheck.of(
-                            "As /primary; or a standby that streams and lacks at most lag, by default max_lag_on_failover;"
-                                    + " or a witness that knows the log's leader.",
+                            "/primary passes; or this node is a streaming standby whose lag is at most the lag parameter (default: max_lag_on_failover); or it is a witness that knows the Raft leader.",
                             HealthChecks::isReady,
                             "/readiness")
                     .whateverTags());
@@ -71,7 +71,10 @@ final class HealthChecks {
                         .orElse(true);
     }
 
-    /** A node that is cut off from the log counts for nobody, and does not know it. */
+    /**
+     * Returns true if the node is one of the synchronous standbys. This requires a known Raft leader, because a
+     * partitioned node may have been removed from the set without knowing it.
+     */
     private static boolean isInQuorum(NodeSnapshot snapshot, Query query) {
         return isReplica(snapshot, query) && snapshot.hearsOfLeader() && snapshot.isCounted(snapshot.node());
     }
@@ -91,7 +94,10 @@ final class HealthChecks {
                 .isPresent();
     }
 
-    /** Whoever ends an agent for its silence had better wait until its lease has passed. */
+    /**
+     * Returns true if the control loop has run recently. The limit is at least the lease duration, so that a supervisor
+     * does not kill a silent agent before its lease has expired.
+     */
     private static boolean isAlive(NodeSnapshot snapshot, Query query) {
         Duration lease = snapshot.state().settings().leaseDuration();
         return snapshot.own()

@@ -11,14 +11,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Agent-checks with the parameter {@code wait}: their answer is kept back until it changes, or that time has passed. HAProxy can only ask
- * again and again; so it learns of a change at once, and still asks seldom. Used on the server's thread only.
+ * Implements long polling for agent-checks with the parameter {@code wait}: the response is held back until it changes
+ * or the wait time has passed. HAProxy can only poll, and this lets it learn of a change immediately while polling
+ * rarely. Confined to the server's thread.
  */
 final class HeldChecks {
     private static final String WAIT = "wait";
-    /** Well within the time that a connection may last. */
+    /** The maximum wait time, which is well below the maximum age of a connection. */
     private static final int MOST_SECONDS = 3;
-    /** Who asks this soon after a change may have been between two checks then, and know nothing of it. */
+    /**
+     * A request that arrives this soon after a change is answered immediately, because the client may have missed the
+     * change between two checks.
+     */
     private static final Duration FRESH = Duration.ofMillis(500);
 
     private final Answers answers;
@@ -29,16 +33,19 @@ final class HeldChecks {
         this.answers = answers;
     }
 
-    /** @param reply gets the word once, now or later; never after the channel has been closed */
+    /**
+     * Processes one agent-check request.
+     *
+     * @param reply receives the response once, now or later, but never after the channel has been closed
+     */
     void ask(String target, Channel channel, Consumer<String> reply) {
         String word = answers.word(target);
-        // What has failed may be no path at all.
+        // If the check returned an error, the target may not be a valid path.
         List<String> wait = word.startsWith("fail")
                 ? null
                 : new QueryStringDecoder(target).parameters().get(WAIT);
         if (wait != null && !wait.get(0).matches("[1-" + MOST_SECONDS + "]s")) {
-            reply.accept("fail #parameter wait is '" + wait.get(0).replaceAll("\\p{Cntrl}", " ")
-                    + "': allowed is 1s to " + MOST_SECONDS + "s");
+            reply.accept("fail #invalid value '" + wait.get(0).replaceAll("\\p{Cntrl}", " ") + "' for parameter wait: expected 1s to " + MOST_SECONDS + "s");
         } else if (wait == null || System.nanoTime() - changedAt < FRESH.toNanos()) {
             reply.accept(word);
         } else {
@@ -56,7 +63,7 @@ final class HeldChecks {
         });
     }
 
-    /** The node has said something that may change an answer. */
+    /** Re-evaluates the held checks after a change of the node's status. */
     void changed() {
         changedAt = System.nanoTime();
         for (Held check : List.copyOf(held)) {
@@ -73,6 +80,10 @@ final class HeldChecks {
         }
     }
 
-    /** @param word what would have been answered when it came */
+    /**
+     * A request whose response is being held back.
+     *
+     * @param word the response at the time when the request arrived
+     */
     private record Held(String target, String word, Consumer<String> reply) {}
 }

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 
 /**
- * Each promotion in the shape of Patroni's {@code /history}: the timeline that was left, where, why, when, and who is primary since. A
- * promotion is recorded without its time, so the fourth is null.
+ * Lists the promotions in the format of Patroni's {@code /history}: the previous timeline, the switch LSN, the reason,
+ * the time and the new primary. The time is null, because promotions are recorded without one.
  */
 final class HistoryDocument {
     private HistoryDocument() {}

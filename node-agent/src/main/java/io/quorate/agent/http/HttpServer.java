@@ -18,13 +18,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Listens for HTTP. One thread, {@code http}, accepts, reads, answers and writes: it never waits, and all that strangers can wear out is
- * this thread.
+ * The agent's HTTP server. A single thread, {@code http}, accepts connections, reads requests and writes responses. It
+ * never blocks, and it is the only resource that unauthenticated clients can exhaust.
  */
 public final class HttpServer implements AutoCloseable {
     private static final int READ_BYTES = 2048;
 
-    /** All that the kernel keeps for a client that asks and does not read. */
+    /**
+     * The size of the socket send buffer, which limits what the kernel holds for a client that does not read its
+     * responses.
+     */
     private static final int UNREAD_BYTES = 64 << 10;
 
     private static final Duration LONGEST_END = Duration.ofSeconds(2);
@@ -41,17 +44,20 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Listens from the return on.
+     * Starts the server, which is listening when this method returns.
      *
-     * @param address port 0 takes a free one, see {@link #port}
-     * @param setting name of the setting that the address comes from, for the message
-     * @throws ListenException if the address cannot be listened on
+     * @param address the listen address; port 0 selects a free port, see {@link #port}
+     * @param setting the name of the setting that specifies the address, for the error message
+     * @throws ListenException if the address cannot be bound
      */
     public static HttpServer start(InetSocketAddress address, String setting, Answers answers) throws ListenException {
         return start(address, setting, new Connections(answers));
     }
 
-    /** The same for a port that speaks no HTTP: whoever connects is told the node's role in one word. */
+    /**
+     * Starts a server for the role port, which does not use HTTP. Every client that connects receives the node's role
+     * as one word.
+     */
     public static HttpServer startForRole(InetSocketAddress address, String setting, Supplier<NodeSnapshot> snapshots)
             throws ListenException {
         return start(address, setting, Connections.forRole(snapshots));
@@ -59,7 +65,7 @@ public final class HttpServer implements AutoCloseable {
 
     static HttpServer start(InetSocketAddress address, String setting, Connections connections) throws ListenException {
         NioEventLoopGroup thread = new NioEventLoopGroup(1, DaemonThreads.named("http"));
-        // What is read and written is little and short-lived: a pool would hold megabytes for it.
+        // The buffers are small and short-lived, and a pooled allocator would reserve megabytes for them.
         ChannelFuture bound = new ServerBootstrap()
                 .group(thread)
                 .channel(NioServerSocketChannel.class)
@@ -76,7 +82,10 @@ public final class HttpServer implements AutoCloseable {
         return new HttpServer(thread, bound.channel(), connections);
     }
 
-    /** The node has said something new: checks that wait are looked at. Never blocks; from any thread. */
+    /**
+     * Re-evaluates the waiting checks after a change of the node's status. Never blocks, and may be called from any
+     * thread.
+     */
     public void changed() {
         if (isChangeWaiting.getAndSet(true)) {
             return;
@@ -87,24 +96,24 @@ public final class HttpServer implements AutoCloseable {
                 connections.changed();
             });
         } catch (RejectedExecutionException closed) {
-            // Every connection has ended with the thread: nobody waits.
+            // The thread has stopped and closed all connections, so no check is waiting.
         }
     }
 
-    /** The port that is, or was, listened on. */
+    /** Returns the port on which the server is or was listening. */
     public int port() {
         return port;
     }
 
-    /** Ends every connection and gives the address back. Idempotent; waits at most two seconds. */
+    /** Closes all connections and frees the address. This method is idempotent and waits at most two seconds. */
     @Override
     public void close() {
         end(thread);
-        // The address is free when the thread has ended, and not before.
+        // The address is free only after the thread has exited.
         boolean unused = thread.terminationFuture().awaitUninterruptibly(LONGEST_END.toMillis());
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // Who wants to know asks the group itself.
+    @SuppressWarnings("FutureReturnValueIgnored") // A caller that needs to wait uses the group's termination future.
     private static void end(NioEventLoopGroup thread) {
         thread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }

@@ -23,7 +23,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** What {@code /metrics} tells: the figures of this node, and the same by the names that dashboards made for Patroni ask for. */
+/**
+ * Writes the response of {@code /metrics}: the metrics of this node, and the same values under the names that Patroni
+ * dashboards use.
+ */
 final class Metrics {
     private static final double MILLIS = 1000.0;
 
@@ -56,27 +59,27 @@ final class Metrics {
     private void cluster() {
         add(
                 "quorate_epoch",
-                "Number of the last primacy.",
+                "Number of the latest epoch, which increases each time the lease is granted.",
                 snapshot.state().lastEpoch().number());
-        add("quorate_paused", "1 while automatic actions are off.", snapshot.isPaused());
+        add("quorate_paused", "1 if the cluster is paused, which disables automatic actions.", snapshot.isPaused());
         add(
                 "quorate_members",
-                "Nodes of the cluster.",
+                "Number of nodes in the cluster.",
                 snapshot.state().members().size());
         add(
                 "quorate_members_reachable",
-                "Nodes that this one has heard of within 2 s, itself included.",
+                "Number of nodes, including this one, that reported their status within the last 2 s.",
                 snapshot.state().members().keySet().stream()
                         .filter(member -> snapshot.statusOf(member).isPresent())
                         .count());
         add(
                 "quorate_raft_term",
-                "Term of the replicated log.",
+                "Current Raft term.",
                 snapshot.leadership().term());
-        add("quorate_has_leader", "1 while this node knows who leads the log.", snapshot.hearsOfLeader());
+        add("quorate_has_leader", "1 if this node knows the current Raft leader.", snapshot.hearsOfLeader());
         add(
                 "quorate_is_coordinator",
-                "1 on the node that leads the log.",
+                "1 if this node is the Raft leader.",
                 snapshot.leadership().leader().filter(snapshot.node()::equals).isPresent());
     }
 
@@ -92,11 +95,11 @@ final class Metrics {
                 .count();
         add(
                 "quorate_writes_wait",
-                "1 on a primary with durability strict while too few standbys stream.",
+                "1 on a primary whose writes block because durability is strict and too few standbys are streaming.",
                 snapshot.isPrimary() && state.settings().durability() == Durability.STRICT && streaming < asked);
         add(
                 "quorate_acknowledgements_missing",
-                "Standbys that each write is to be on, and is not; absent until the epoch is established.",
+                "Number of standby acknowledgements per commit that are configured but not in effect. Absent until the epoch is established.",
                 state.established()
                         .map(sync -> sync.isAlone() ? 0 : sync.members().size() - sync.promises() + 1)
                         .map(inForce -> Math.max(0, wanted - inForce)));
@@ -106,39 +109,39 @@ final class Metrics {
         Optional<LeaseReport> report = snapshot.status().flatMap(NodeStatus::leaseReport);
         add(
                 "quorate_lease_remaining_seconds",
-                "For how long this node may still write without another renewal; absent without a deadline.",
+                "Time for which this node may accept writes without another lease renewal. Absent if there is no deadline.",
                 snapshot.leaseRemaining().map(Metrics::seconds));
         add(
                 "quorate_renewal_seconds",
-                "From sending the last renewal to knowing that a majority has logged it.",
+                "Time from sending the last lease renewal until a majority was known to have logged it.",
                 report.flatMap(LeaseReport::lastRoundTrip).map(Metrics::seconds));
         add(
                 "quorate_renewal_worst_seconds",
-                "The longest of the last 100 renewals.",
+                "Longest round-trip time of the last 100 lease renewals.",
                 report.flatMap(LeaseReport::worstRoundTrip).map(Metrics::seconds));
         add(
                 "quorate_guard_alive",
-                "1 while a guard would end PostgreSQL at the lease's deadline.",
+                "1 if a guard is running that would kill PostgreSQL at the lease deadline.",
                 snapshot.status().map(status -> status.guardAlive() ? 1 : 0));
         add(
                 "quorate_status_age_seconds",
-                "Since the agent's loop last went round.",
+                "Time since the last iteration of the agent's control loop.",
                 snapshot.own().map(SeenStatus::age).map(Metrics::seconds));
     }
 
     private void server() {
-        add("quorate_is_primary", "1 while clients can write on this node, as /primary tells.", snapshot.isPrimary());
+        add("quorate_is_primary", "1 if this node accepts writes from clients, as reported by /primary.", snapshot.isPrimary());
         add(
                 "quorate_timeline",
-                "Timeline of the WAL that this node holds.",
+                "Timeline of this node's WAL.",
                 snapshot.status().flatMap(NodeStatus::timeline).map(Timeline::number));
         add(
                 "quorate_lag_bytes",
-                "WAL that this standby has not received; absent on the primary, and when it is not known.",
+                "Bytes of WAL that this standby has not received. Absent on the primary, or if unknown.",
                 snapshot.status().filter(status -> snapshot.isStandby()).flatMap(PrimaryWal.of(snapshot)::notReceived));
         add(
                 "quorate_problems",
-                "Problems that this node tells of itself in clusterctl status.",
+                "Number of problems that this node reports about itself in clusterctl status.",
                 snapshot.status()
                         .map(status -> status.problems().size()
                                 - status.remarks().notes().size()));
@@ -208,7 +211,7 @@ final class Metrics {
     private void backups(NodeStatus own) {
         add(
                 "quorate_archive_lag_bytes",
-                "WAL of this primary that the archive lacks.",
+                "Bytes of WAL on this primary that have not been archived.",
                 own.archived()
                         .filter(mark -> snapshot.isPrimary())
                         .flatMap(mark ->
@@ -219,21 +222,21 @@ final class Metrics {
         }
         add(
                 "quorate_backup_age_seconds",
-                "Since the end of the newest backup.",
+                "Time since the latest backup finished.",
                 report.backupAge().map(Metrics::seconds));
         add(
                 "quorate_backup_proof_age_seconds",
-                "Since this node has last proved a backup.",
+                "Time since this node last verified a backup with a test restore.",
                 report.proofAge().map(Metrics::seconds));
         add(
                 "quorate_dump_age_seconds",
-                "Since the beginning of the newest dump.",
+                "Time since the latest dump started.",
                 report.dumpAge().map(Metrics::seconds));
-        add("quorate_backup_repository_free_bytes", "Room in the directory of the backups.", report.repositoryFree());
+        add("quorate_backup_repository_free_bytes", "Free disk space in the backup repository directory.", report.repositoryFree());
         for (BackupAlarm alarm : BackupAlarm.values()) {
             add(
                     "quorate_alarm_" + alarm.word(),
-                    "1 while this node tells that problem.",
+                    "1 while this node reports the backup alarm in the metric's name.",
                     report.alarms().contains(alarm));
         }
     }

@@ -44,12 +44,12 @@ public record NodeSnapshot(
         return identity.node();
     }
 
-    /** What the node says of itself. A loop that stands still says nothing any more. */
+    /** Returns this node's status, or empty if it is stale because the control loop has stalled. */
     Optional<NodeStatus> status() {
         return own.filter(SeenStatus::isFresh).map(SeenStatus::status);
     }
 
-    /** What a node said of itself, if that is recent. */
+    /** Returns the status of the given member if it is recent. */
     Optional<NodeStatus> statusOf(NodeId member) {
         return member.equals(node())
                 ? status()
@@ -58,12 +58,12 @@ public record NodeSnapshot(
                         .map(SeenStatus::status);
     }
 
-    /** What a node said of itself, however long ago. */
+    /** Returns the last status of the given member, regardless of its age. */
     Optional<NodeStatus> lastStatusOf(NodeId member) {
         return (member.equals(node()) ? own : Optional.ofNullable(others.get(member))).map(SeenStatus::status);
     }
 
-    /** Clients may write on this node now. */
+    /** Returns true if this node accepts writes from clients now. */
     boolean isPrimary() {
         return status().filter(said -> said.role() == NodeRole.PRIMARY)
                 .filter(said -> said.admitsClients().orElse(false))
@@ -72,8 +72,9 @@ public record NodeSnapshot(
     }
 
     /**
-     * The loop counted on the lease a moment ago, and the clock still agrees. Without a deadline only a pause holds the lease, and then
-     * there was none a moment ago either: one that has gone since was given back.
+     * Returns true if the control loop recently held the lease and the lease clock still agrees. Only a pause holds the
+     * lease without a deadline, and then the status has no deadline either. A deadline that has disappeared since the
+     * status means that the lease was released.
      */
     private boolean holdsLease(NodeStatus said) {
         boolean isConfirmed =
@@ -82,7 +83,8 @@ public record NodeSnapshot(
     }
 
     /**
-     * What the node says of itself leaves no doubt what its clients can do: where a check is answered by no, that is no "not known".
+     * Returns true if the node's status shows for certain what clients can do, so that a failed check does not merely
+     * mean that the state is unknown.
      */
     boolean isSettled() {
         return status().filter(this::isSettled).isPresent();
@@ -90,16 +92,19 @@ public record NodeSnapshot(
 
     private boolean isSettled(NodeStatus said) {
         return switch (said.role()) {
-            // Right after its start an agent does not know yet what its lease is worth. Where there is none, the server
-            // is ended.
+            // Just after it starts, an agent does not know yet whether its lease is valid. If there is no lease, the
+            // server is killed.
             case PRIMARY -> isPrimary() || !said.admitsClients().orElse(true);
-            // Down, or hanging: the one is found by whoever connects, and what hangs goes on or is ended.
+            // The server is down or unresponsive. Clients detect the former when they connect, and an unresponsive
+            // server resumes or is killed.
             case UNKNOWN -> said.state() != NodeState.STOPPED;
             case STANDBY, WITNESS -> true;
         };
     }
 
-    /** Clients may read on this node, and what they read belongs to the cluster's line. */
+    /**
+     * Returns true if this node accepts read-only connections and its data belongs to the cluster's timeline history.
+     */
     boolean isStandby() {
         return status().filter(said -> said.role() == NodeRole.STANDBY)
                 .filter(said -> said.admitsClients().orElse(false))
@@ -111,12 +116,12 @@ public record NodeSnapshot(
         return status().filter(said -> said.state() == NodeState.STREAMING).isPresent();
     }
 
-    /** Somebody leads the log: what this node has applied of it is not old. */
+    /** Returns true if a Raft leader is known, which means that this node's cluster state is not stale. */
     boolean hearsOfLeader() {
         return leadership.leader().isPresent();
     }
 
-    /** The node is one of those that hold acknowledged writes. */
+    /** Returns true if the member is in the recorded set of synchronous standbys. */
     boolean isCounted(NodeId member) {
         return state.sync()
                 .map(SyncReplication::members)
@@ -124,7 +129,10 @@ public record NodeSnapshot(
                 .isPresent();
     }
 
-    /** The node holds each acknowledged write: any one promise would be enough for an election. */
+    /**
+     * Returns true if the member has every acknowledged write, which is the case if a single promise is enough for an
+     * election.
+     */
     boolean isSynchronous(NodeId member) {
         return isCounted(member)
                 && state.sync().filter(recorded -> recorded.promises() == 1).isPresent();

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the first request of a connection, and no other: health checks and scrapes come seconds apart, and whoever sends a thousand at once
- * without reading makes no thousand answers.
+ * Responds only to the first request of a connection. Health checks and scrapes arrive seconds apart, and a client that
+ * pipelines many requests without reading must not cause as many responses.
  */
 final class OneRequest extends SimpleChannelInboundHandler<HttpObject> {
     private static final Logger LOG = LoggerFactory.getLogger(OneRequest.class);
@@ -31,11 +31,12 @@ final class OneRequest extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     /**
-     * What follows is read and forgotten: a socket that is closed with something unread takes the answer back (RFC 9112, section 9.6). The
-     * other side closes when it has the answer, or is closed after its time.
+     * Responds to the first request and discards all further input, because closing a socket with unread data can lose
+     * the response (RFC 9112, section 9.6). The client closes the connection when it has the response, or the
+     * connection times out.
      */
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // A client that does not take its answer is its own trouble.
+    @SuppressWarnings("FutureReturnValueIgnored") // A failure to deliver the response affects only the client.
     protected void channelRead0(ChannelHandlerContext context, HttpObject message) {
         if (isAnswered || !(message instanceof HttpRequest request)) {
             return;
@@ -48,13 +49,13 @@ final class OneRequest extends SimpleChannelInboundHandler<HttpObject> {
     private Answer answer(HttpRequest request) {
         if (request.decoderResult().isFailure()) {
             String why = String.valueOf(request.decoderResult().cause().getMessage());
-            return Answer.sentence(Answer.MALFORMED, "this is no request in HTTP: " + why);
+            return Answer.sentence(Answer.MALFORMED, "malformed HTTP request: " + why);
         }
         try {
             return answers.answer(request.method().name(), request.uri());
         } catch (RuntimeException bug) {
-            LOG.atError().setCause(bug).addKeyValue("path", request.uri()).log("an HTTP request could not be answered");
-            return Answer.sentence(Answer.DEFECT, "a defect of Quorate: the agent's log has the details");
+            LOG.atError().setCause(bug).addKeyValue("path", request.uri()).log("could not process an HTTP request");
+            return Answer.sentence(Answer.DEFECT, "internal error in Quorate: see the agent log for details");
         }
     }
 
@@ -76,7 +77,7 @@ final class OneRequest extends SimpleChannelInboundHandler<HttpObject> {
         return response;
     }
 
-    /** Reset by the other side, most of the time. */
+    /** Closes the connection. The usual cause is a connection reset by the peer. */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored")
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Locale;
 
-/** The paths, told to programs (OpenAPI Specification 3.0). */
+/** Describes the HTTP endpoints in the format of the OpenAPI Specification 3.0. */
 final class OpenApi {
     private OpenApi() {}
 
@@ -34,7 +34,7 @@ final class OpenApi {
                     .addObject()
                     .put("name", parameter.key)
                     .put("in", "query")
-                    .put("description", parameter.meaning + " Allowed is " + parameter.allowed + ".")
+                    .put("description", parameter.meaning + " Expected value: " + parameter.allowed + ".")
                     .putObject("schema")
                     .put("type", "string");
         }
@@ -42,8 +42,8 @@ final class OpenApi {
             ObjectNode operation = path.putObject(method.toLowerCase(Locale.ROOT));
             operation.put("summary", check.meaning());
             ObjectNode responses = operation.putObject("responses");
-            responses.putObject("200").put("description", "yes");
-            responses.putObject("503").put("description", "no, or not known");
+            responses.putObject("200").put("description", "the check passed");
+            responses.putObject("503").put("description", "the check failed, or the state is unknown");
         }
     }
 }

@@ -2,21 +2,21 @@ package io.quorate.agent.http;
 
 import java.util.regex.Pattern;
 
-/** What a health check may be asked with, by the names that Patroni gave it. */
+/** The query parameters of the health checks. The names are those of Patroni. */
 enum Parameter {
     LAG(
             "lag",
             "[0-9]{1,18} ?(B|kB|MB|GB|TB)?",
-            "a number of bytes, also with a unit (B, kB, MB, GB, TB), such as 16MB",
-            "The most WAL that a standby may lack."),
-    REPLICATION_STATE("replication_state", "streaming", "streaming", "Only a standby that streams."),
+            "a number of bytes with an optional unit (B, kB, MB, GB, TB), such as 16MB",
+            "The maximum replication lag of a standby."),
+    REPLICATION_STATE("replication_state", "streaming", "streaming", "Pass only if the standby is streaming."),
     MODE(
             "mode",
             "apply|write",
             "apply or write",
-            "Whether WAL counts that was replayed (apply, the default) or received (write).");
+            "Whether lag is measured by replayed WAL (apply, the default) or by received WAL (write).");
 
-    /** Patroni's nodes may have tags, and be asked for them. Ours have none. */
+    /** The prefix of Patroni's parameters that select nodes by tag. Quorate nodes have no tags. */
     static final String TAG_PREFIX = "tag_";
 
     final String key;

@@ -9,8 +9,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The names, labels and values of Patroni's own metrics. As there, 0 stands for what does not apply or is not known; what an alert
- * should rest on is told by our own names.
+ * Exports metrics with the names, labels and values that Patroni uses. As in Patroni, 0 also means "not applicable" or
+ * "unknown", so alerts should use Quorate's own metrics.
  */
 final class PatroniMetrics {
     private final Gauges gauges;
@@ -37,13 +37,13 @@ final class PatroniMetrics {
     private void role() {
         boolean isCounted = snapshot.isStandby() && snapshot.isCounted(snapshot.node());
         boolean isSynchronous = isCounted && snapshot.isSynchronous(snapshot.node());
-        add("patroni_primary", "1 if clients can write on this node.", snapshot.isPrimary());
+        add("patroni_primary", "1 if this node accepts writes from clients.", snapshot.isPrimary());
         add("patroni_standby_leader", "Always 0.", false);
         add("patroni_replica", "1 if this node is a standby.", role == NodeRole.STANDBY);
-        add("patroni_sync_standby", "1 if each acknowledged write is on this standby.", isSynchronous);
+        add("patroni_sync_standby", "1 if this standby has every acknowledged write.", isSynchronous);
         add(
                 "patroni_quorum_standby",
-                "1 if writes wait for some standbys, this one among them.",
+                "1 if this standby takes part in quorum commit.",
                 isCounted && !isSynchronous);
     }
 
@@ -51,15 +51,15 @@ final class PatroniMetrics {
         boolean isStandby = role == NodeRole.STANDBY;
         Optional<Lsn> end = snapshot.status().flatMap(NodeStatus::lsn);
         Optional<Lsn> replayed = snapshot.status().flatMap(NodeStatus::replayLsn);
-        add("patroni_xlog_location", "End of the primary's WAL.", value(end.filter(lsn -> role == NodeRole.PRIMARY)));
-        add("patroni_xlog_received_location", "End of what a standby received.", value(end.filter(lsn -> isStandby)));
+        add("patroni_xlog_location", "Current WAL position of the primary.", value(end.filter(lsn -> role == NodeRole.PRIMARY)));
+        add("patroni_xlog_received_location", "WAL position up to which this standby has received.", value(end.filter(lsn -> isStandby)));
         add(
                 "patroni_xlog_replayed_location",
-                "End of what a standby replayed.",
+                "WAL position up to which this standby has replayed.",
                 value(replayed.filter(lsn -> isStandby)));
         add(
                 "patroni_xlog_paused",
-                "1 if somebody has paused the replay.",
+                "1 if WAL replay is paused.",
                 snapshot.status().filter(NodeStatus::replayPaused).isPresent());
     }
 
@@ -67,11 +67,11 @@ final class PatroniMetrics {
         PatroniState state = PatroniState.of(snapshot.status());
         add(
                 "patroni_postgres_running",
-                "1 if PostgreSQL answers.",
+                "1 if PostgreSQL responds.",
                 role == NodeRole.PRIMARY || role == NodeRole.STANDBY);
         add(
                 "patroni_postgres_state",
-                "4 creating replica, 5 running, 6 starting, 12 stopped, -1 unknown.",
+                "State of PostgreSQL: 4 creating replica, 5 running, 6 starting, 12 stopped, -1 unknown.",
                 state.number);
         add(
                 "patroni_postgres_timeline",
@@ -80,31 +80,31 @@ final class PatroniMetrics {
                         .flatMap(NodeStatus::timeline)
                         .map(Timeline::number)
                         .orElse(0L));
-        add("patroni_postgres_streaming", "1 if this standby streams.", snapshot.isStreaming());
-        add("patroni_postgres_in_archive_recovery", "Always 0: nothing is restored from an archive.", false);
+        add("patroni_postgres_streaming", "1 if this standby is streaming.", snapshot.isStreaming());
+        add("patroni_postgres_in_archive_recovery", "Always 0, because standbys do not restore WAL from an archive.", false);
         add(
                 "patroni_postgres_server_version",
-                "PostgreSQL's version, 150013 for 15.13.",
+                "PostgreSQL version number, such as 150013 for 15.13.",
                 snapshot.status()
                         .map(status -> ServerVersion.number(status.postgresVersion()))
                         .orElse(0));
         add(
                 "patroni_pending_restart",
-                "1 if settings of PostgreSQL wait for a restart.",
+                "1 if PostgreSQL parameter changes are pending a restart.",
                 snapshot.status().filter(said -> said.remarks().restartWaits()).isPresent());
     }
 
     private void cluster() {
         add(
                 "patroni_cluster_unlocked",
-                "1 if nobody holds the lease.",
+                "1 if no node holds the lease.",
                 snapshot.state().lease().isEmpty());
-        add("patroni_failsafe_mode_is_active", "Always 0: the lease needs no such mode.", false);
+        add("patroni_failsafe_mode_is_active", "Always 0, because Quorate needs no failsafe mode.", false);
         add(
                 "patroni_dcs_last_seen",
-                "When this node last knew a leader of the log, in seconds of the epoch.",
+                "Unix time at which this node last knew a Raft leader.",
                 snapshot.leaderSeen().map(Instant::getEpochSecond).orElse(0L));
-        add("patroni_is_paused", "1 while automatic actions are off.", snapshot.isPaused());
+        add("patroni_is_paused", "1 if the cluster is paused, which disables automatic actions.", snapshot.isPaused());
     }
 
     private static long value(Optional<Lsn> lsn) {

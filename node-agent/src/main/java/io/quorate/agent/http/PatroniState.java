@@ -5,13 +5,13 @@ import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import java.util.Optional;
 
-/** The words and numbers that Patroni has for what a server does. Its numbers never change, says its manual. */
+/** The names and numbers that Patroni uses for server states. According to its manual, the numbers never change. */
 enum PatroniState {
     CREATING_REPLICA("creating replica", 4),
     RUNNING("running", 5),
     STARTING("starting", 6),
     STOPPED("stopped", 12),
-    /** The node says nothing. */
+    /** The node is not reporting its status. */
     UNKNOWN("unknown", -1);
 
     final String word;

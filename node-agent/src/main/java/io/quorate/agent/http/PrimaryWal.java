@@ -13,8 +13,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * How far the primary has written, as far as this node knows: what the primary says, or what the log says of it, which is a second old and
- * outlives the primary. Readers need not lose their standbys with it.
+ * The primary's WAL position, as far as this node knows it. It comes from the primary's status or from the Raft log.
+ * The position in the Raft log is a second old but survives the primary, so standbys can keep serving reads after the
+ * primary fails.
  */
 final class PrimaryWal {
     private final WalHistory history;
@@ -27,7 +28,7 @@ final class PrimaryWal {
 
     static PrimaryWal of(NodeSnapshot snapshot) {
         WalHistory history = snapshot.state().walHistory();
-        // A node that is cut off would measure itself by what it heard last, and lack nothing for ever.
+        // A partitioned node would compare itself with a stale position from the Raft log, and report zero lag forever.
         Stream<Optional<WalPosition>> known = snapshot.hearsOfLeader()
                 ? Stream.of(said(snapshot), recorded(snapshot), last(snapshot))
                 : Stream.of(said(snapshot));
@@ -47,7 +48,7 @@ final class PrimaryWal {
         return snapshot.state().lease().flatMap(Lease::position);
     }
 
-    /** Of the primary before, until the next one has been promoted. */
+    /** Returns the last position of the previous primary, until the next one has been promoted. */
     private static Optional<WalPosition> last(NodeSnapshot snapshot) {
         return snapshot.state()
                 .vacancy()
@@ -55,12 +56,12 @@ final class PrimaryWal {
                 .flatMap(Vacancy::position);
     }
 
-    /** Bytes that a node has not got onto its disk; empty when that is not known. */
+    /** Returns how many bytes of WAL the node has not flushed to disk, or empty if that is unknown. */
     Optional<Long> notReceived(NodeStatus status) {
         return lacking(position(status, NodeStatus::lsn));
     }
 
-    /** Bytes that a standby does not show to its readers yet; empty when that is not known. */
+    /** Returns how many bytes of WAL the standby has not replayed, or empty if that is unknown. */
     Optional<Long> notReplayed(NodeStatus status) {
         return lacking(position(status, NodeStatus::replayLsn));
     }

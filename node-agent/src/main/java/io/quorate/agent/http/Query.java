@@ -8,7 +8,9 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The part of a request after the question mark. Of a parameter that is given twice the first counts, as with Patroni. */
+/**
+ * The query string of a health check request. If a parameter is given twice, the first value applies, as in Patroni.
+ */
 final class Query {
     private static final Pattern SIZE = Pattern.compile("([0-9]+) ?([kMGT]?)B?");
     private static final String UNITS = "kMGT";
@@ -16,7 +18,11 @@ final class Query {
     private final Map<Parameter, String> values = new EnumMap<>(Parameter.class);
     private final boolean asksForTags;
 
-    /** @param parameters in which {@link #problem} found nothing */
+    /**
+     * Parses the query parameters.
+     *
+     * @param parameters parameters for which {@link #problem} returned no error
+     */
     Query(Map<String, List<String>> parameters) {
         for (Parameter parameter : Parameter.values()) {
             if (parameters.containsKey(parameter.key)) {
@@ -27,8 +33,8 @@ final class Query {
     }
 
     /**
-     * What is wrong, in words for whoever typed it: a limit that is misspelt must not be passed over. A parameter that is not known is, as with
-     * Patroni: some checks have one against caches.
+     * Returns an error message if a known parameter has an invalid value, because a mistyped limit must not be ignored.
+     * Unknown parameters are ignored, as in Patroni, because some checks add one to bypass caches.
      */
     static Optional<String> problem(Map<String, List<String>> parameters) {
         for (Map.Entry<String, List<String>> given : parameters.entrySet()) {
@@ -38,13 +44,13 @@ final class Query {
                     .findFirst();
             if (known.filter(parameter -> !parameter.allows(value)).isPresent()) {
                 return Optional.of(
-                        "parameter " + given.getKey() + " is '" + value + "': allowed is " + known.get().allowed);
+                        "invalid value \"" + value + "\" for parameter " + given.getKey() + ": expected " + known.get().allowed);
             }
         }
         return Optional.empty();
     }
 
-    /** In bytes; empty when any lag will do. */
+    /** Returns the maximum lag in bytes, or empty if any lag is acceptable. */
     Optional<Long> longestLag() {
         return Optional.ofNullable(values.get(Parameter.LAG)).map(Query::bytes);
     }
@@ -61,7 +67,7 @@ final class Query {
         return asksForTags;
     }
 
-    /** More than a long can hold is more than any lag. */
+    /** Parses a size. A value that overflows a long becomes {@code Long.MAX_VALUE}, which exceeds any lag. */
     private static long bytes(String text) {
         Matcher parts = SIZE.matcher(text);
         if (!parts.matches()) {

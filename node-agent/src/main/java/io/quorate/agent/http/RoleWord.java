@@ -8,8 +8,11 @@ import io.netty.util.ReferenceCountUtil;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
 
-/** Says one word to whoever connects, unasked, as the scripts behind inetd do that people check their servers by. */
-@SuppressWarnings("FutureReturnValueIgnored") // A client that does not take its answer is its own trouble.
+/**
+ * Sends the node's role as one word to every client that connects, without reading a request. This mimics the inetd
+ * scripts that are commonly used for health checks.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failure to deliver the response affects only the client.
 final class RoleWord extends ChannelInboundHandlerAdapter {
     private final Supplier<NodeSnapshot> snapshots;
 
@@ -17,7 +20,7 @@ final class RoleWord extends ChannelInboundHandlerAdapter {
         this.snapshots = snapshots;
     }
 
-    /** By the checks {@code /primary} and {@code /replica}. */
+    /** Returns the role keyword, using the conditions of {@code /primary} and {@code /replica}. */
     static String of(NodeSnapshot snapshot) {
         if (snapshot.isPrimary()) {
             return "MASTER";
@@ -32,13 +35,13 @@ final class RoleWord extends ChannelInboundHandlerAdapter {
                 .addListener(sent -> channel.shutdownOutput());
     }
 
-    /** A socket that is closed with something unread takes the answer back. */
+    /** Discards input, because closing a socket with unread data can lose the response. */
     @Override
     public void channelRead(ChannelHandlerContext context, Object read) {
         ReferenceCountUtil.release(read);
     }
 
-    /** Reset by the other side, most of the time. */
+    /** Closes the connection. The usual cause is a connection reset by the peer. */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         context.close();

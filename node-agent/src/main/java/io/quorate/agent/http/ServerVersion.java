@@ -3,13 +3,13 @@ package io.quorate.agent.http;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** PostgreSQL's version as the number that it has for programs ({@code server_version_num}): 150013 for 15.13. */
+/** Converts a PostgreSQL version to the format of {@code server_version_num}, such as 150013 for 15.13. */
 final class ServerVersion {
     private static final Pattern TEXT = Pattern.compile("([0-9]{1,4})(?:\\.([0-9]{1,4}))?.*");
 
     private ServerVersion() {}
 
-    /** 0 when it is not known. */
+    /** Returns the version number, or 0 if the version is unknown. */
     static int number(String text) {
         Matcher parts = TEXT.matcher(text);
         if (!parts.matches()) {

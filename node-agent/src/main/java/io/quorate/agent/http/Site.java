@@ -5,23 +5,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What is answered for people. It takes longer than a health check may wait, so it is written on another thread. */
+/** The web page for operators. Rendering takes longer than a health check may wait, so it runs on another thread. */
 public interface Site {
-    /** Where people begin; whatever else belongs to the site lies below. */
+    /** The path of the start page. All other paths of the site are below it. */
     String PATH = "/ui";
 
     /**
-     * Called on the server's thread: waits for nobody. The future fails only for a defect.
+     * Starts rendering the response for a path. This is called on the server's thread and must not block. The future
+     * fails only because of a bug.
      *
-     * @return empty for a path that is none of the site's
+     * @return empty if the path does not belong to the site
      */
     Optional<CompletableFuture<Sheet>> at(String path, Map<String, List<String>> parameters);
 
     /**
-     * One answer.
+     * A response of the site.
      *
-     * @param code of HTTP
-     * @param headers the type among them
+     * @param code the HTTP status code
+     * @param headers the response headers, including the content type
      */
     record Sheet(int code, Map<String, String> headers, String text) {}
 }

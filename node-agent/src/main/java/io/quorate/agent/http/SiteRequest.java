@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a request if it is for the {@link Site}, and answers when the sheet is written. All else goes to {@link OneRequest}. A browser that says
- * {@code keep-alive} may ask again when it has its answer: a new connection would be most of what its question costs.
+ * Handles requests for the {@link Site}, and responds when rendering has finished. All other requests go to
+ * {@link OneRequest}. A browser that sends {@code keep-alive} may reuse the connection after the response, because a
+ * new connection would be most of the cost of a request.
  */
 final class SiteRequest extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(SiteRequest.class);
@@ -34,7 +35,11 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
     private boolean isTaken;
     private boolean isKept;
 
-    /** @param onKept the connection's time begins anew */
+    /**
+     * Creates the handler for one connection.
+     *
+     * @param onKept restarts the timeout of a connection that is kept alive
+     */
     SiteRequest(Site site, Runnable onKept) {
         this.site = site;
         this.onKept = onKept;
@@ -44,7 +49,7 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof HttpRequest request) {
             if (isTaken) {
-                // Whoever sends a thousand at once makes no thousand answers.
+                // Ignore pipelined requests, so that many requests at once do not cause as many responses.
                 isKept = false;
             } else if (!take(context, request)) {
                 context.pipeline().remove(this);
@@ -55,7 +60,7 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
         ReferenceCountUtil.release(message);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // A client that does not take its answer is its own trouble.
+    @SuppressWarnings("FutureReturnValueIgnored") // A failure to deliver the response affects only the client.
     private boolean take(ChannelHandlerContext context, HttpRequest request) {
         Optional<CompletableFuture<Site.Sheet>> sheet = sheet(request);
         if (sheet.isEmpty()) {
@@ -63,7 +68,7 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
         }
         isTaken = true;
         isKept = request.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE, true);
-        // As a task of its own: by then all has been read that came with the request.
+        // Respond in a separate task, so that all input that arrived with the request has been read by then.
         sheet.get()
                 .exceptionally(SiteRequest::defect)
                 .thenAcceptAsync(
@@ -83,7 +88,10 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** What is malformed is left to whoever explains that. The codec leaves the text out of an answer to HEAD. */
+    /**
+     * Starts rendering if the request is for the site. A malformed request is left to the handler that reports the
+     * error. The codec omits the body in a response to HEAD.
+     */
     private Optional<CompletableFuture<Site.Sheet>> sheet(HttpRequest request) {
         boolean isReading =
                 request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD);
@@ -103,8 +111,8 @@ final class SiteRequest extends ChannelInboundHandlerAdapter {
     }
 
     private static Site.Sheet defect(Throwable bug) {
-        LOG.atError().setCause(bug).addKeyValue("path", Site.PATH).log("an HTTP request could not be answered");
-        Answer answer = Answer.sentence(Answer.DEFECT, "a defect of Quorate: the agent's log has the details");
+        LOG.atError().setCause(bug).addKeyValue("path", Site.PATH).log("could not process an HTTP request");
+        Answer answer = Answer.sentence(Answer.DEFECT, "internal error in Quorate: see the agent log for details");
         return new Site.Sheet(answer.code(), Map.of("content-type", answer.type()), answer.text());
     }
 

@@ -11,9 +11,15 @@ import io.quorate.consensus.model.Timeline;
 import java.time.Duration;
 import java.time.Instant;
 
-/** This node in the shape of Patroni's {@code /patroni}, and what decides a health check beside it, under {@code quorate}. */
+/**
+ * Describes this node in the format of Patroni's {@code /patroni}. The key {@code quorate} adds the values on which the
+ * health checks depend.
+ */
 final class StatusDocument {
-    /** The one that had all that these documents have. Its tools read by it what a word means, and want three numbers. */
+    /**
+     * The Patroni version that has all fields of these documents. Patroni's tools use it to interpret the values, and
+     * require three components.
+     */
     static final String PATRONIS_VERSION = "4.0.0";
 
     private static final double MILLIS = 1000.0;

@@ -1,9 +1,10 @@
 /**
- * What load balancers and monitoring ask of an agent: health checks with Patroni's paths and codes, documents, and figures. Nothing can
- * be changed here.
+ * The agent's read-only HTTP interface for load balancers and monitoring: health checks with Patroni's paths and status
+ * codes, JSON documents, and metrics.
  *
- * <p>Everything is answered from one {@link io.quorate.agent.http.NodeSnapshot} by pure classes, on one thread of its own. Nothing here knows
- * loop, lease clock or PostgreSQL, so nothing here can disturb them. Start reading at {@link io.quorate.agent.http.HealthChecks}.
+ * <p>Every response is computed from one {@link io.quorate.agent.http.NodeSnapshot}, without side effects, on a
+ * dedicated thread. This package has no access to the control loop, the lease clock or PostgreSQL, so it cannot disturb
+ * them. Start reading at {@link io.quorate.agent.http.HealthChecks}.
  */
 @NullMarked
 package io.quorate.agent.http;

@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The agent's control loop: one thread ({@code agent-loop}) that owns the agent's state. It wakes when something happened, and at
- * least ten times a second; each turn looks, asks the node's book until it says to wait, lets the coordinator decide, and
- * publishes what this node is.
+ * The agent's control loop. A single thread, {@code agent-loop}, owns the agent's state. It wakes up on every event,
+ * and at least ten times a second. Each iteration reads the current state, evaluates the node's rule table until the
+ * result is to wait, runs the coordinator, and publishes this node's status.
  */
 public final class AgentLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AgentLoop.class);
@@ -65,7 +65,7 @@ public final class AgentLoop implements AutoCloseable {
     private GuardView guard = GuardView.DEAD;
     private long seenAt;
 
-    /** How many operations have ended: what was looked at before the last of them says nothing any more. */
+    /** The number of operations that have finished. An observation that predates the last of them is obsolete. */
     private volatile long endedOperations;
 
     private volatile boolean isClosed;
@@ -104,20 +104,25 @@ public final class AgentLoop implements AutoCloseable {
         thread = new Thread(this::run, "agent-loop");
     }
 
-    /** Starts the loop and its threads. What an earlier agent of this node had earned is taken over from its guard. */
+    /**
+     * Starts the loop and its threads. The lease deadline of a previous agent on this node is adopted from its guard.
+     */
     public void start() {
         begin();
         watch.start();
         thread.start();
     }
 
-    /** {@link #start} without threads: for {@link #step}, and {@link ServerWatch#take}. */
+    /**
+     * Performs the setup of {@link #start} without starting threads, for use with {@link #step} and
+     * {@link ServerWatch#take}.
+     */
     void begin() {
         parts.guard().armedUntil().ifPresent(parts.clock()::adopt);
         parts.log().subscribe(applied -> post(() -> {}));
     }
 
-    /** One turn on the calling thread, after all that has been posted. False when there will be no other. */
+    /** Runs all posted tasks and then one iteration on the calling thread. Returns false if the loop has terminated. */
     boolean step() {
         return turn(Duration.ZERO);
     }
@@ -126,15 +131,17 @@ public final class AgentLoop implements AutoCloseable {
         return watch;
     }
 
-    /** Wakes the loop: something that it looks at has changed. */
+    /** Wakes the loop because one of its inputs has changed. */
     public void wake() {
         post(() -> {});
     }
 
     /**
-     * Has the server do what an operator asks, as soon as the book comes to it. Callable from any thread.
+     * Submits an operator's request for the server, which starts as soon as the rule table selects it. May be called
+     * from any thread.
      *
-     * @return completes on the loop's thread, when the server has read its files or is back; never exceptionally
+     * @return a future that completes on the loop thread when the server has reloaded its configuration or is running
+     *     again; it never completes exceptionally
      */
     public CompletableFuture<ActionResult<List<PendingRestart>>> order(ServerRequest order) {
         CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
@@ -143,11 +150,11 @@ public final class AgentLoop implements AutoCloseable {
     }
 
     /**
-     * Restarts the server, and does something while it is down. That may take long: the lease is kept meanwhile. It is interrupted when the lease
-     * is lost or the node is stopped.
+     * Restarts the server, and runs a task while it is down. The task may take long, and the lease is kept meanwhile.
+     * It is interrupted if the lease is lost or the node is stopped.
      *
-     * @param whileDown runs on the operation thread, and is given what tells people how far it is
-     * @return as {@link #order}
+     * @param whileDown runs on the operation thread, and receives a callback for progress messages
+     * @return a future like that of {@link #order}
      */
     public CompletableFuture<ActionResult<List<PendingRestart>>> restart(Consumer<Consumer<String>> whileDown) {
         CompletableFuture<ActionResult<List<PendingRestart>>> answer = new CompletableFuture<>();
@@ -157,11 +164,13 @@ public final class AgentLoop implements AutoCloseable {
     }
 
     /**
-     * Has the server stopped for good, and in order; the primary's after another node has taken over, if one can. Callable from any thread, once.
+     * Shuts the server down cleanly and permanently. A primary first hands over to another node, if one can take over.
+     * May be called once, from any thread.
      *
-     * @param limit for the server to end in order
-     * @param news gets what happens, in words for people
-     * @return completes when no process of the server is left; never exceptionally, and not while it cannot be ended
+     * @param limit the time limit for the clean shutdown
+     * @param news receives progress messages for the operator
+     * @return a future that completes when no server process is left; it stays incomplete while the server cannot be
+     *     killed, and never completes exceptionally
      */
     public CompletableFuture<Void> stopServer(StopLimit limit, Consumer<String> news) {
         CompletableFuture<Void> answer = new CompletableFuture<>();
@@ -172,9 +181,11 @@ public final class AgentLoop implements AutoCloseable {
     }
 
     /**
-     * Keeps the lease for longer than usual, since this agent is about to be restarted. Callable from any thread, once.
+     * Extends the lease for longer than usual, because this agent is about to be restarted. May be called once, from
+     * any thread.
      *
-     * @return completes when the guard has the later deadline; at once where no server serves under a lease
+     * @return a future that completes when the guard has the later deadline, or immediately if no server is running as
+     *     primary under a lease
      */
     public CompletableFuture<Void> leave() {
         CompletableFuture<Void> answer = new CompletableFuture<>();
@@ -186,22 +197,25 @@ public final class AgentLoop implements AutoCloseable {
         return answer;
     }
 
-    /** For how long this node may still write. Callable from any thread. */
+    /** Returns how much longer this node may accept writes. May be called from any thread. */
     public Duration leaseRemaining() {
         return parts.clock().remaining().orElse(Duration.ZERO);
     }
 
-    /** Ends PostgreSQL and leaves: this node cannot go on taking part. Callable from any thread. */
+    /**
+     * Kills PostgreSQL and exits the agent, because this node cannot continue as a member. May be called from any
+     * thread.
+     */
     public void fence(String reason) {
         endServer();
         parts.exit().accept(reason);
     }
 
     /**
-     * Ends PostgreSQL, and never starts or promotes it again. A running operation is interrupted, because it could start the server or continue
-     * to fill the disk. Callable from any thread.
+     * Kills PostgreSQL, and never starts or promotes it again. A running operation is interrupted, because it could
+     * start the server or continue to fill the disk. May be called from any thread.
      *
-     * @return false when that is not known, or a process is left
+     * @return false if a process is still running, or if that cannot be determined
      */
     public boolean endServer() {
         isFenced = true;
@@ -212,9 +226,9 @@ public final class AgentLoop implements AutoCloseable {
 
     private void post(Runnable change) {
         if (!changes.offer(change) && !isClosed) {
-            // A loop that does not keep up is a dead loop: the deadline thread and the guard do not depend on it.
-            LOG.atError().addKeyValue("node", parts.self()).log("the loop's queue is full");
-            parts.exit().accept("the agent's loop does not keep up");
+            // Treat a loop that cannot keep up as dead. The deadline thread and the guard do not depend on it.
+            LOG.atError().addKeyValue("node", parts.self()).log("the control loop's queue is full");
+            parts.exit().accept("the agent's control loop cannot keep up with its queue");
         }
     }
 
@@ -225,7 +239,11 @@ public final class AgentLoop implements AutoCloseable {
         }
     }
 
-    /** @param longest how long to wait for something to happen */
+    /**
+     * Runs one iteration, and returns false if the loop must terminate.
+     *
+     * @param longest the maximum time to wait for an event
+     */
     private boolean turn(Duration longest) {
         if (isClosed) {
             return false;
@@ -238,9 +256,9 @@ public final class AgentLoop implements AutoCloseable {
             Thread.currentThread().interrupt();
         } catch (RuntimeException bug) {
             if (isClosed) {
-                LOG.atInfo().setCause(bug).log("the loop was closed in the middle of a turn");
+                LOG.atInfo().setCause(bug).log("the control loop was closed during an iteration");
             } else {
-                LOG.atError().setCause(bug).log("the loop ended in an exception: fencing");
+                LOG.atError().setCause(bug).log("the control loop failed with an exception: fencing PostgreSQL");
                 emergencyStop.now();
                 parts.exit().accept("internal error: " + bug);
             }
@@ -282,7 +300,7 @@ public final class AgentLoop implements AutoCloseable {
     }
 
     private void decideForNode(AppliedState applied, ServerObservation seen) {
-        // A witness has no server to decide about.
+        // A witness has no server, so the node rules do not apply to it.
         if (parts.isWitness() && parts.log().health() instanceof LogHealth.Dead dead) {
             parts.exit().accept(dead.reason());
         }
@@ -295,7 +313,7 @@ public final class AgentLoop implements AutoCloseable {
             SyncWork standbys = sync.work(view);
             NodeFacts facts = NodeFactsReader.read(view, standbys);
             NodeDecision decision = NodeRules.decide(facts);
-            // Ended again by what was seen before, it would be the next one that is ended.
+            // The observation predates the last kill or operation. Acting on it could kill a newly started server.
             if (decision.action() == NodeAction.END_AT_ONCE && seenAt != ended()) {
                 return;
             }
@@ -328,19 +346,27 @@ public final class AgentLoop implements AutoCloseable {
                 parts.statuses().others());
     }
 
-    /** How many operations and ends of the server there have been: a look from before says nothing about what came after. */
+    /**
+     * Returns the number of finished operations and server stops. An observation that began at a lower count is
+     * obsolete.
+     */
     private long ended() {
         return endedOperations + emergencyStop.count();
     }
 
-    /** @param ended what {@link #ended} told when the look began */
+    /**
+     * Processes a new observation of the server.
+     *
+     * @param ended the value of {@link #ended} when the observation began
+     */
     private void sawServer(ServerObservation seen, long ended) {
         if (ended != ended()) {
             watch.look();
             return;
         }
         if (memory.view().operation().isPresent() && server.isPresent()) {
-            // What is seen in the middle of an operation says nothing about its end, but a death or a hang counts.
+            // An observation during an operation does not predict its result, but a crash or a hang must still be
+            // noticed.
             boolean counts = memory.view().onlyTends()
                     || seen.process().isPrimary()
                     || server.get().process().isPrimary();
@@ -368,15 +394,15 @@ public final class AgentLoop implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // written by the loop thread only
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the loop thread writes this field.
     private void finishedOperation(ServerObservation after) {
         endedOperations++;
         accept(after);
     }
 
     /**
-     * Stops deciding, and returns when no turn is under way any more, after 5 s at most. The server is left as it is: the guard
-     * watches it.
+     * Stops making decisions, and waits up to 5 s for the current iteration to finish. The server keeps running,
+     * watched by the guard.
      */
     @Override
     public void close() {
@@ -389,7 +415,10 @@ public final class AgentLoop implements AutoCloseable {
         emergencyStop.close();
     }
 
-    /** The log is closed next: a turn that still went on would take it for dead, and end the server. */
+    /**
+     * Waits for the loop thread to exit. The Raft log is closed next, and an iteration that was still running would
+     * consider it dead and kill the server.
+     */
     private void awaitEnd() {
         if (Thread.currentThread() == thread) {
             return;

@@ -10,8 +10,9 @@ import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
 /**
- * Finds out when this node's log has caught up after a start: a command of its own, committed through the leader, has been applied
- * here. Until then "nobody holds the lease" may be yesterday's news. Owned by the loop thread.
+ * Determines when this node's Raft log has caught up after a start, which is when a command that it proposed through
+ * the leader has been applied locally. Until then the local state may be stale, and may wrongly show that no node holds
+ * the lease. Confined to the loop thread.
  */
 final class CatchUp {
     private static final Duration DEADLINE = Duration.ofSeconds(2);

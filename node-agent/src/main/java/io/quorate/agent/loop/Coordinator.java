@@ -30,17 +30,18 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The coordinator's part of the loop: keeps the stopwatches, asks the book, proposes. Every stopwatch starts from zero when this node
- * begins to lead: what an earlier coordinator saw counts for nothing. Owned by the loop thread.
+ * The coordinator's part of the control loop. It maintains the timers, evaluates the cluster rule table, and proposes
+ * commands. Every timer restarts when this node becomes the Raft leader, so the observations of an earlier coordinator
+ * are never used. Confined to the loop thread.
  */
 public final class Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
     private static final Duration PROPOSAL_DEADLINE = Duration.ofSeconds(2);
     private static final Duration BETWEEN_PROPOSALS = Duration.ofMillis(200);
-    /** Rules that wait because nobody may be chosen, not because something is about to come. */
+    /** The rules that wait because no node is eligible, rather than for an expected event. */
     private static final Set<String> REFUSING = Set.of("C06", "C09");
 
-    /** The rule that waits where it would act with eager failover. */
+    /** The rule that only waits in a situation where eager failover would act. */
     private static final String WATCHING = "C15";
 
     private final NodeId self;
@@ -73,7 +74,7 @@ public final class Coordinator {
         this.self = self;
         this.isEagerAsked =
                 founding instanceof FoundCluster first && first.settings().eagerFailover();
-        // The first format does not know that setting: rule C12 records it.
+        // The first Raft log format does not have this setting, so rule C12 records it later.
         this.founding = founding instanceof FoundCluster first
                 ? new FoundCluster(
                         first.cluster(), first.members(), first.settings().withEagerFailover(false))
@@ -124,10 +125,13 @@ public final class Coordinator {
         vacant.stop();
         switchover.stop();
         sinceTransfer.restart();
-        LOG.atInfo().addKeyValue("node", self).addKeyValue("term", term).log("this node coordinates");
+        LOG.atInfo().addKeyValue("node", self).addKeyValue("term", term).log("this node is now the coordinator");
     }
 
-    /** Lease and renewals count from when their change was seen here, which is never before they were sent. */
+    /**
+     * Updates the timers from the cluster state. A lease or renewal is timed from when this node saw it, which is never
+     * before it was sent.
+     */
     private void notice(ClusterState state) {
         long epoch = state.lease().map(lease -> lease.epoch().number()).orElse(-1L);
         long renewals = state.lease().map(lease -> lease.renewals()).orElse(-1L);
@@ -167,7 +171,7 @@ public final class Coordinator {
                 isEagerAsked);
     }
 
-    /** One line when the book says something else than before. */
+    /** Logs the decision if it differs from the previous one. */
     private void say(CoordinatorView view, ClusterDecision decision) {
         String text = decision.action().accept(new Wording());
         if (text.equals(lastSaid)) {
@@ -186,7 +190,7 @@ public final class Coordinator {
             journal.note(Note.ofRule(
                     view.state().lastEpoch(),
                     decision.ruleId(),
-                    "grants nothing: " + text,
+                    "did not grant the lease: " + text,
                     ClusterFactsText.facts(view)));
         } else if (WATCHING.equals(decision.ruleId())) {
             journal.note(Note.ofRule(view.state().lastEpoch(), WATCHING, text, ClusterFactsText.facts(view)));
@@ -202,7 +206,11 @@ public final class Coordinator {
                 ClusterFactsText.requestedBy(state, command));
     }
 
-    /** @param note told when the command has been applied */
+    /**
+     * Proposes a command to the Raft log.
+     *
+     * @param note the event to record once the command has been applied
+     */
     private void propose(String ruleId, ClusterCommand command, Note note) {
         isProposing = true;
         wake.answer(log.propose(command, PROPOSAL_DEADLINE), outcome -> {
@@ -225,7 +233,7 @@ public final class Coordinator {
                 .addKeyValue("rule", ruleId)
                 .addKeyValue("command", command)
                 .addKeyValue("outcome", outcome)
-                .log("a proposal did not go through; the next turn decides anew");
+                .log("a Raft proposal was not applied; the next iteration will decide again");
     }
 
     private void transfer(NodeId to) {
@@ -236,10 +244,10 @@ public final class Coordinator {
                         .addKeyValue("node", self)
                         .addKeyValue("to", to)
                         .addKeyValue("done", isDone)
-                        .log("Raft leadership was to move off the primary's node"));
+                        .log("attempted to transfer Raft leadership away from the primary's node"));
     }
 
-    /** For the log line: what the action is. */
+    /** Describes an action for the agent log. */
     private static final class Wording implements ClusterAction.Handler<String> {
         @Override
         public String await(ClusterAction.Wait action) {
@@ -257,7 +265,7 @@ public final class Coordinator {
         }
     }
 
-    /** What carrying an action out does. */
+    /** Maps each action to the task that carries it out. */
     private final class Effect implements ClusterAction.Handler<Runnable> {
         private final CoordinatorView view;
         private final String ruleId;

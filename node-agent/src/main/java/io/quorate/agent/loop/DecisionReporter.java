@@ -12,7 +12,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells what the node's book decided: one line in the log when it is news, and a note where people will ask for it. For the loop thread. */
+/**
+ * Reports the decisions of the node's rule table. A new decision is written to the agent log, and also to the event log
+ * if it matters to operators. Confined to the loop thread.
+ */
 final class DecisionReporter {
     private static final Logger LOG = LoggerFactory.getLogger(AgentLoop.class);
 
@@ -44,7 +47,7 @@ final class DecisionReporter {
         lastRule = decision.action() == NodeAction.WAIT ? "" : said;
     }
 
-    /** What is tried again and again is noted once. */
+    /** Records the event only once if the same action is retried repeatedly. */
     private void note(Note note, NodeDecision decision) {
         boolean isNew = lastNote.filter(note::equals).isEmpty();
         if (isNew && isForPeople(decision.action())) {
@@ -53,7 +56,7 @@ final class DecisionReporter {
         }
     }
 
-    /** What changes the part that this node plays, or who can write on it. */
+    /** Returns true if the action changes the role of this node, or whether clients can write on it. */
     private static boolean isForPeople(NodeAction action) {
         return switch (action) {
             case FENCE_AND_EXIT,

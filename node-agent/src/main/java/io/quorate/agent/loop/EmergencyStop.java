@@ -8,7 +8,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Ends PostgreSQL at once, on the thread {@code fence}, so that no operation can stand in the way. Thread-safe. */
+/**
+ * Kills PostgreSQL immediately, on the thread {@code fence}, so that no running operation can delay it. This class is
+ * thread-safe.
+ */
 final class EmergencyStop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EmergencyStop.class);
     private static final Duration LIMIT = Duration.ofSeconds(5);
@@ -25,7 +28,7 @@ final class EmergencyStop implements AutoCloseable {
         this.thread = threads.single("fence");
     }
 
-    /** Begins to end the server; does nothing while that is under way. */
+    /** Starts killing the server in the background, unless that is already in progress. */
     void begin() {
         if (!isUnderWay.compareAndSet(false, true)) {
             return;
@@ -40,31 +43,35 @@ final class EmergencyStop implements AutoCloseable {
         });
     }
 
-    /** An operation has stopped the server in order. */
+    /** Records that an operation has shut the server down cleanly. */
     void stoppedInOrder() {
         count.incrementAndGet();
         afterwards.run();
     }
 
-    /** How often the server was stopped, or that was tried: what was seen of it before the last time says nothing any more. */
+    /**
+     * Returns how many times the server was stopped, including failed attempts. An observation that predates the last
+     * stop is obsolete.
+     */
     long count() {
         return count.get();
     }
 
-    /** Ends the server on the calling thread. */
+    /** Kills the server on the calling thread, and returns true if no process is left. */
     boolean now() {
         boolean isGone = false;
         try {
             isGone = server.endAtOnce(LIMIT);
         } catch (RuntimeException notKnown) {
-            // Whoever fences goes on, above all to leave: the guard and the deadline's thread try on their own.
-            LOG.atError().setCause(notKnown).log("whether PostgreSQL has ended is not known");
+            // The caller must continue, above all to exit the agent. The guard and the deadline thread fence
+            // independently.
+            LOG.atError().setCause(notKnown).log("could not determine whether PostgreSQL has been killed");
         }
         count.incrementAndGet();
         if (!isGone) {
             LOG.atError()
                     .addKeyValue("limit_ms", LIMIT.toMillis())
-                    .log("PostgreSQL could not be ended in time: stop this machine if it stays");
+                    .log("could not kill PostgreSQL in time: shut down this machine if the server keeps running");
         }
         return isGone;
     }

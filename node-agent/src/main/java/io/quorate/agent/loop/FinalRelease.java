@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives the lease of one epoch back, when the server that had it has been shut down. For the operation thread. */
+/** Releases the lease of one epoch after its server has been shut down. Runs on the operation thread. */
 final class FinalRelease {
     private static final Logger LOG = LoggerFactory.getLogger(FinalRelease.class);
     private static final int ATTEMPTS = 3;
@@ -27,14 +27,15 @@ final class FinalRelease {
     }
 
     /**
-     * A renewal that was on its way refuses the release; it changes nothing here, so the release is sent again after it.
+     * Proposes the release. If a renewal that was still in flight causes a rejection, the release is sent again,
+     * because that renewal changes nothing here.
      *
-     * @param end of the WAL; empty when it is not known for certain
-     * @param to the standby that holds all of it, if one is to take over
-     * @return of the last attempt; not known where the lease was not held any more
+     * @param end the end of the WAL; empty if it is not known for certain
+     * @param to the standby that has all WAL, if a specific one should take over
+     * @return the outcome of the last attempt; unknown if the lease was no longer held
      */
     ProposalOutcome send(Optional<WalPosition> end, Optional<NodeId> to, String why) {
-        ProposalOutcome outcome = new ProposalOutcome.Unknown("not sent");
+        ProposalOutcome outcome = new ProposalOutcome.Unknown("the release was not sent");
         for (int i = 0; i < ATTEMPTS; i++) {
             Optional<ProposalOutcome> sent = sendOnce(end, to, why);
             outcome = sent.orElse(outcome);
@@ -50,24 +51,24 @@ final class FinalRelease {
                 && refused.rejection().code() == Rejection.Code.RENEWED_MEANWHILE;
     }
 
-    /** Empty when the lease is not held any more. */
+    /** Proposes the release once, or returns empty if this node no longer holds the lease. */
     private Optional<ProposalOutcome> sendOnce(Optional<WalPosition> end, Optional<NodeId> to, String why) {
         Optional<Lease> lease = parts.log().applied().state().lease();
         if (lease.isEmpty() || !lease.get().isHeldBy(parts.self(), epoch)) {
             return Optional.empty();
         }
-        // From here on nothing may start the server for writing until the outcome is known.
+        // From here on, the server must not be started as writable until the outcome is known.
         parts.clock().end(epoch);
         ProposalOutcome outcome = proposals.propose(
                 new ReleaseLease(parts.self(), epoch, lease.get().renewals(), end, to, why));
         LOG.atInfo()
                 .addKeyValue("node", parts.self())
                 .addKeyValue("epoch", epoch)
-                .addKeyValue("lsn", end.map(Object::toString).orElse("not known"))
-                .addKeyValue("to", to.map(NodeId::name).orElse("whoever is chosen"))
+                .addKeyValue("lsn", end.map(Object::toString).orElse("unknown"))
+                .addKeyValue("to", to.map(NodeId::name).orElse("any eligible node"))
                 .addKeyValue("reason", why)
                 .addKeyValue("outcome", outcome)
-                .log("the lease was released after the shutdown");
+                .log("released the lease after the shutdown");
         return Optional.of(outcome);
     }
 }

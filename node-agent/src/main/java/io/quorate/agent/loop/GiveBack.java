@@ -17,13 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The holder's part of the end: its server stops in order, its fence stands, and only then the log is asked to end the cluster. The fence goes
- * after the agent, and never before the log has said yes. Runs on the operation thread; whatever is broken off is done again.
+ * Performs the lease holder's part of detaching the cluster. It stops the server cleanly, restores the fence, and only
+ * then proposes the end of the cluster to the Raft log. The fence is removed after the agent exits, and never before
+ * that proposal is committed. Runs on the operation thread, and is repeated if it is interrupted.
  */
 public final class GiveBack {
     private static final Logger LOG = LoggerFactory.getLogger(GiveBack.class);
 
-    /** These limit the time without progress. */
+    /** The checkpoint and stop timeouts limit the time without progress, not the total time. */
     private static final Duration CHECKPOINT = Duration.ofSeconds(30);
 
     private static final Duration STOP = Duration.ofSeconds(60);
@@ -34,13 +35,18 @@ public final class GiveBack {
     private final Function<ClusterCommand, ProposalOutcome> proposals;
     private final BooleanSupplier isWanted;
     private final Runnable stopped;
-    /** It did not stop in order, and had to be ended: known while the log has still to be asked again. */
+    /**
+     * True if the server did not stop cleanly and had to be killed. This is remembered in case the proposal must be
+     * retried.
+     */
     private boolean hadToEnd;
 
     /**
-     * @param proposals waits until this node has applied the result itself
-     * @param isWanted false as soon as this node knows that it was cancelled
-     * @param stopped runs when the server has stopped: who looks at it may have seen it run a moment ago
+     * Creates the operation.
+     *
+     * @param proposals proposes a command and waits until this node has applied the result
+     * @param isWanted returns false as soon as this node knows that the detach was cancelled
+     * @param stopped is called when the server has stopped, because a recent observation may still show it as running
      */
     public GiveBack(
             PostgresServer server,
@@ -56,30 +62,30 @@ public final class GiveBack {
     }
 
     /**
-     * Fails when a process of the server is left, or the log has not answered. Also where the server had died before: nobody has seen these data
-     * start since, and other nodes may hold them whole.
+     * Stops the server and proposes the end of the cluster. Fails if a server process remains or the proposal gets no
+     * result. Also fails if the server had crashed earlier, because its data has not been shown to start since, and
+     * other nodes may have an intact copy.
      *
-     * @param release that names this node
-     * @return false when it was cancelled meanwhile: the server may come back
+     * @param release the detach request, which names this node as the lease holder
+     * @return false if the detach was cancelled in the meantime, in which case the server may be started again
      */
     public ActionResult<Boolean> run(ClusterRelease release) {
         boolean isThere = !processes.all().isEmpty();
         if (isThere) {
-            // One that fails makes the shutdown longer, and no less orderly. Clients write on meanwhile.
+            // A failed checkpoint makes the shutdown slower, but it is still clean. Clients keep writing during the
+            // checkpoint.
             ActionResult<Void> unused = server.checkpoint(CHECKPOINT, isWanted);
         }
         if (!isWanted.getAsBoolean()) {
             return ActionResult.done(false);
         }
-        // One that is down tells where its WAL ends, if it was shut down in order.
+        // For a server that is already down, this returns the end of its WAL if it was shut down cleanly.
         ActionResult<WalPosition> stop = isThere ? shutDown() : server.shutDown(STOP);
         if (!processes.all().isEmpty()) {
-            return ActionResult.failed("PostgreSQL does not end: processes " + processes.all());
+            return ActionResult.failed("could not stop PostgreSQL: processes " + processes.all() + " are still running");
         }
         if (stop instanceof ActionResult.Failed<WalPosition> failed && !hadToEnd) {
-            return ActionResult.failed("PostgreSQL on " + release.holder()
-                    + " died before it was stopped: 'clusterctl detach --cancel' has the cluster recover, then release it again ("
-                    + failed.reason() + ")");
+            return ActionResult.failed("PostgreSQL on " + release.holder() + " crashed before it could be stopped: run 'clusterctl detach --cancel' to let the cluster recover, then detach it again (" + failed.reason() + ")");
         }
         Optional<WalPosition> end =
                 stop instanceof ActionResult.Done<WalPosition> done ? Optional.of(done.value()) : Optional.empty();
@@ -90,14 +96,14 @@ public final class GiveBack {
         LOG.atInfo()
                 .addKeyValue("node", release.holder())
                 .addKeyValue("epoch", release.epoch())
-                .addKeyValue("lsn", end.map(Object::toString).orElse("not known"))
+                .addKeyValue("lsn", end.map(Object::toString).orElse("unknown"))
                 .addKeyValue("outcome", outcome)
-                .log("PostgreSQL is down, and the log was asked to end the cluster");
+                .log("stopped PostgreSQL and proposed to finish detaching the cluster");
         return isCancelled(outcome)
                 ? ActionResult.done(false)
                 : outcome.isApplied()
                         ? ActionResult.done(true)
-                        : ActionResult.failed("the cluster's log has not ended the cluster: " + outcome);
+                        : ActionResult.failed("the proposal to finish detaching the cluster was not applied: " + outcome);
     }
 
     private static boolean isCancelled(ProposalOutcome outcome) {
@@ -105,20 +111,23 @@ public final class GiveBack {
                 && refused.rejection().code() == Rejection.Code.NOT_RELEASED;
     }
 
-    /** Standbys receive everything before. What does not stop in order is ended, and recovers by itself when its owner starts it. */
+    /**
+     * Shuts the server down after the standbys have received all WAL. A server that does not stop cleanly is killed,
+     * and performs crash recovery when the operator starts it.
+     */
     private ActionResult<WalPosition> shutDown() {
         ActionResult<WalPosition> stop = server.shutDown(STOP);
         hadToEnd = stop instanceof ActionResult.Failed<WalPosition>
                 && !processes.all().isEmpty();
         stopped.run();
-        // Ends what archives, and standbys that do not answer.
+        // This terminates the archiver and the connections of unresponsive standbys.
         ActionResult<WalPosition> rest = server.stopFast(END);
         if (!processes.all().isEmpty()) {
             boolean isGone = server.endAtOnce(END);
             stopped.run();
             LOG.atWarn()
                     .log(
-                            "PostgreSQL did not stop in order, and was ended ({}); gone: {}; its next start recovers it",
+                            "PostgreSQL did not stop cleanly and was killed ({}); all processes exited: {}; it will perform crash recovery at its next start",
                             rest,
                             isGone);
         }

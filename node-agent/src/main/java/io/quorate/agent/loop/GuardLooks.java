@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The same guard, looked at five times a second: a look opens half a dozen files, and the loop has many more turns. Whatever the guard
- * was told since makes the next turn look again. For the loop thread.
+ * Wraps a guard so that its state is read only five times a second. Each check opens about six files, and the loop runs
+ * much more often. Any instruction to the guard invalidates the cached state. Confined to the loop thread.
  */
 public final class GuardLooks implements LeaseGuard {
     private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(190);

@@ -32,16 +32,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The old primary's part of a switchover: see that nothing would keep clients out for long, checkpoint, stop, see that the target holds the end
- * of the WAL, release. Every phase continues while it makes progress and fails when it stalls; before the release a phase that fails calls the switchover off, and the node comes back as
- * primary. Runs on the operation thread.
+ * The old primary's part of a switchover. It checks that nothing would prolong the outage, runs a checkpoint, stops the
+ * server, verifies that the target has all WAL, and releases the lease. Every phase continues while it makes progress
+ * and fails when it stalls. A failure before the release cancels the switchover, and the node continues as primary.
+ * Runs on the operation thread.
  */
 final class HandOverOperation {
     private static final Logger LOG = LoggerFactory.getLogger(HandOverOperation.class);
     private static final Duration CONFIRMATION = Duration.ofSeconds(5);
     private static final Duration QUESTION = Duration.ofSeconds(5);
     private static final Duration END = Duration.ofSeconds(10);
-    private static final String OVERTAKEN = "it was called off meanwhile";
+    private static final String OVERTAKEN = "the switchover was cancelled in the meantime";
     private static final Duration LOOK = Duration.ofMillis(5);
 
     private final NodeParts parts;
@@ -60,8 +61,10 @@ final class HandOverOperation {
     private boolean wasKilledAtLeaseEnd;
 
     /**
-     * @param stopped runs when the server has stopped: the loop may have seen it run a moment ago
-     * @param mayPutOff there is still time to wait for what may pass
+     * Creates one attempt of the switchover.
+     *
+     * @param stopped runs when the server has stopped, because the loop may have observed it running just before
+     * @param mayPutOff whether there is still time to wait for a temporary obstacle to clear
      */
     HandOverOperation(
             NodeParts parts,
@@ -85,10 +88,10 @@ final class HandOverOperation {
     }
 
     /**
-     * How long PostgreSQL is given.
+     * The time limits for PostgreSQL.
      *
-     * @param checkpoint while clients write
-     * @param stop while nobody can
+     * @param checkpoint the limit for the checkpoint, during which clients can still write
+     * @param stop the limit for the shutdown, during which they cannot
      */
     record Limits(StopLimit checkpoint, StopLimit stop) {
         /** Applies to a switchover that an operator has requested. */
@@ -96,9 +99,9 @@ final class HandOverOperation {
                 StopLimit.withoutProgress(Duration.ofSeconds(30)), StopLimit.withoutProgress(Duration.ofSeconds(15)));
     }
 
-    /** How it ended. */
+    /** The outcome of an attempt. */
     sealed interface End {
-        /** The lease is gone; the target takes over. */
+        /** The lease was released, and the target takes over. */
         record Released() implements End {}
 
         /**
@@ -108,10 +111,13 @@ final class HandOverOperation {
          */
         record PutOff(String reason, long bytesToReplay) implements End {}
 
-        /** Called off: this node stays primary, or comes back as one when its server was stopped. */
+        /**
+         * The switchover was cancelled. This node stays the primary, or restarts as the primary if its server was
+         * stopped.
+         */
         record CalledOff(String reason, boolean serverIsDown) implements End {}
 
-        /** The release may or may not count: a renewal settles it. */
+        /** It is unknown whether the release was applied. The next renewal resolves this. */
         record NotKnown() implements End {}
     }
 
@@ -124,7 +130,7 @@ final class HandOverOperation {
         return since.isPresent() ? since.get() : stopAndRelease();
     }
 
-    /** Returns how the attempt has ended if the checkpoint did not complete. */
+    /** Runs the checkpoint, and returns the outcome of the attempt if the checkpoint did not complete. */
     private Optional<ActionResult<End>> checkpoint() {
         phase.accept(SwitchoverActivity.CHECKPOINT);
         BooleanSupplier isInTime = watchingLease(limits.checkpoint());
@@ -155,7 +161,10 @@ final class HandOverOperation {
         return mayPutOff ? ActionResult.done(new End.PutOff(reason, bytesToReplay())) : calledOff(reason, false);
     }
 
-    /** Much can have happened since somebody asked, or during the checkpoint. */
+    /**
+     * Checks the preconditions again, because the cluster may have changed since the request or during the checkpoint.
+     * Returns the outcome of the attempt if they do not hold.
+     */
     private Optional<ActionResult<End>> prevented() {
         Optional<String> obstacle = isStillAsked() ? obstacle() : Optional.of(OVERTAKEN);
         if (obstacle.isPresent()) {
@@ -164,19 +173,22 @@ final class HandOverOperation {
         return holdUp().map(this::putOff);
     }
 
-    /** Last of all, so that their clients write during the checkpoint. */
+    /**
+     * Pauses the connection pools and checks the preconditions again. This comes last, so that pooled clients can write
+     * during the checkpoint.
+     */
     private Optional<ActionResult<End>> preventedOncePoolsPause() {
         if (!parts.statuses().pausePools(asked.id(), this::describe)) {
             return Optional.empty();
         }
-        // The stop would fail at once, and a server whose stop fails is killed.
+        // After an interrupt the shutdown would fail immediately, and a server whose shutdown fails is killed.
         if (Thread.currentThread().isInterrupted()) {
-            return Optional.of(calledOff("the primary's agent has ended", false));
+            return Optional.of(calledOff("the primary's agent is shutting down", false));
         }
         return (isStillAsked() ? obstacle() : Optional.of(OVERTAKEN)).map(reason -> calledOff(reason, false));
     }
 
-    /** What would keep clients out for long, and may pass. */
+    /** Returns a temporary condition that would prolong the outage for clients, if there is one. */
     private Optional<String> holdUp() {
         if (target().stream()
                 .flatMap(status -> status.remarks().notes().stream())
@@ -190,16 +202,18 @@ final class HandOverOperation {
         }
         ActionResult<List<String>> staying = parts.server().unendingSessions(QUESTION);
         if (staying instanceof ActionResult.Failed<List<String>> failed) {
-            return Optional.of("whether all sessions would end is not known: " + failed.reason());
+            return Optional.of("could not determine whether all sessions can be terminated: " + failed.reason());
         }
         List<String> sessions = ((ActionResult.Done<List<String>>) staying).value();
         return sessions.isEmpty()
                 ? Optional.empty()
-                : Optional.of("PostgreSQL would not stop, because it cannot interrupt " + String.join("; ", sessions)
-                        + " ('clusterctl restart " + parts.self() + " --in-place' ends the server with it)");
+                : Optional.of("PostgreSQL would not shut down, because it cannot interrupt " + String.join("; ", sessions) + " (run 'clusterctl restart " + parts.self() + " --in-place' to force a restart of the server)");
     }
 
-    /** The lag is measured across attempts. An attempt that is the first and cannot be postponed waits for the measurement instead. */
+    /**
+     * Returns true if the target's replay lag is small. The lag is measured across attempts. A first attempt that
+     * cannot be postponed waits for the measurement instead.
+     */
     private boolean isReplayClose() {
         boolean mustWait = !mayPutOff && !lag.hasSamples();
         sampleLag();
@@ -221,30 +235,30 @@ final class HandOverOperation {
     }
 
     private ActionResult<End> stopAndRelease() {
-        // The stop refuses new connections and ends the others; every start after it refuses clients until they are
-        // admitted.
+        // The shutdown refuses new connections and terminates existing ones. After any later start, the server refuses
+        // clients until the agent admits them.
         describe("switchover: stopping PostgreSQL");
         ActionResult<WalPosition> stop = parts.server().shutDown(limits.stop().time(), watchingLease(limits.stop()));
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
             noticeKill();
-            // Clients are out already: it is back for them the sooner it has ended.
+            // Clients are already disconnected. The sooner the server is killed, the sooner it can restart for them.
             boolean unused = parts.server().endAtOnce(END);
             stopped.run();
             return calledOff(failed.reason(), true);
         }
         stopped.run();
         WalPosition end = ((ActionResult.Done<WalPosition>) stop).value();
-        describe("switchover: waiting for " + asked.to() + " to hold " + end.lsn());
+        describe("switchover: waiting for " + asked.to() + " to receive WAL up to " + end.lsn());
         if (!holds(end.lsn())) {
             return takenBack(
-                    asked.to() + " did not confirm " + end.lsn() + " within " + CONFIRMATION.toSeconds() + " s");
+                    asked.to() + " did not confirm WAL position " + end.lsn() + " within " + CONFIRMATION.toSeconds() + " s");
         }
         if (!isStillAsked()) {
             return takenBack(OVERTAKEN);
         }
         describe("switchover: releasing the lease");
         End released = release(end);
-        describe("switchover: ending what is left of PostgreSQL");
+        describe("switchover: stopping the remaining PostgreSQL processes");
         ActionResult<WalPosition> unused = parts.server().stopFast(END);
         return ActionResult.done(released);
     }
@@ -254,7 +268,10 @@ final class HandOverOperation {
         return calledOff(reason, true);
     }
 
-    /** Whoever asked may have been told already that it came to nothing. */
+    /**
+     * Returns true if the switchover is still pending. Otherwise the requester may already have been notified that it
+     * failed.
+     */
     private boolean isStillAsked() {
         return parts.log()
                 .applied()
@@ -264,10 +281,13 @@ final class HandOverOperation {
                 .isPresent();
     }
 
-    /** Why the coordinator would not choose the target once this server has stopped. */
+    /**
+     * Returns the reason why the coordinator would not choose the target after this server has stopped, if there is
+     * one.
+     */
     private Optional<String> obstacle() {
         if (!isTargetStreaming()) {
-            return Optional.of(asked.to() + " does not stream from this node");
+            return Optional.of(asked.to() + " is not streaming from this node");
         }
         ClusterState state = parts.log().applied().state();
         ClusterView now = new ClusterView(state, parts.statuses().others(), SeenStatus.FRESH);
@@ -284,7 +304,10 @@ final class HandOverOperation {
                 && target.status().upstream().equals(Optional.of(parts.self()));
     }
 
-    /** The shutdown record begins at {@code end}: a standby whose WAL goes beyond holds it. Waits for as long as the target receives WAL. */
+    /**
+     * Returns true if the target has received the shutdown checkpoint record. That record starts at {@code end}, so the
+     * target's WAL must extend beyond it. Waits for as long as the target keeps receiving WAL.
+     */
     private boolean holds(Lsn end) {
         Optional<Lsn> before = received();
         while (!parts.threads()
@@ -326,7 +349,10 @@ final class HandOverOperation {
                 && parts.processes().postmaster().isEmpty();
     }
 
-    /** The guards kill PostgreSQL when the lease expires, and the running step only sees a server that has gone. */
+    /**
+     * Returns true if the lease has expired. The guards then kill PostgreSQL, and the running step sees only that the
+     * server has gone.
+     */
     private boolean hasLeaseExpired() {
         return (wasKilledAtLeaseEnd || !parts.clock().isSafe())
                 && !parts.log().applied().state().pause().holdsDecisions();
@@ -341,7 +367,7 @@ final class HandOverOperation {
                 .addKeyValue("node", parts.self())
                 .addKeyValue("to", asked.to())
                 .addKeyValue("reason", reason)
-                .log("the switchover is called off");
+                .log("the switchover was cancelled");
         proposals.propose(new EndSwitchover(asked.id(), false, reason));
         return ActionResult.done(new End.CalledOff(reason, serverIsDown));
     }

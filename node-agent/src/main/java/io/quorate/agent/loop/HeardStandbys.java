@@ -16,17 +16,17 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The standbys that a primary may have, and what each says of itself.
+ * The potential standbys of a primary, with the status that each has reported.
  *
  * @param self the primary
- * @param others what was heard of whoever spoke
+ * @param others the latest status of every node that has reported one
  */
 record HeardStandbys(NodeId self, ClusterState state, Map<NodeId, SeenStatus> others) {
     HeardStandbys {
         others = Map.copyOf(others);
     }
 
-    /** Every other data node. */
+    /** Returns all data nodes except {@code self}. */
     static Set<NodeId> of(ClusterState state, NodeId self) {
         Set<NodeId> standbys = new TreeSet<>();
         state.members().values().stream()
@@ -41,7 +41,7 @@ record HeardStandbys(NodeId self, ClusterState state, Map<NodeId, SeenStatus> ot
         return of(state, self);
     }
 
-    /** Standbys that could stream from this node in a moment. */
+    /** Returns the standbys that are expected to stream from this node shortly. */
     Set<NodeId> expected() {
         Set<NodeId> expected = new TreeSet<>();
         for (NodeId node : all()) {
@@ -52,7 +52,10 @@ record HeardStandbys(NodeId self, ClusterState state, Map<NodeId, SeenStatus> ot
         return expected;
     }
 
-    /** PostgreSQL asks for more WAL when it has replayed what is here. */
+    /**
+     * Returns true if the standby will start streaming soon. PostgreSQL requests more WAL only after it has replayed
+     * its local WAL.
+     */
     private static boolean isAboutToStream(NodeStatus status) {
         if (status.replayDelay().isPresent() || status.bytesToReplay() > StandbySelection.CLOSE_BYTES) {
             return false;
@@ -63,7 +66,7 @@ record HeardStandbys(NodeId self, ClusterState state, Map<NodeId, SeenStatus> ot
         };
     }
 
-    /** If the primary were lost now, an election could rest on that one. */
+    /** Returns true if an election could rely on the node's promise, should the primary fail now. */
     boolean couldPromise(NodeId node) {
         Member member = state.members().get(node);
         return member != null
@@ -71,7 +74,10 @@ record HeardStandbys(NodeId self, ClusterState state, Map<NodeId, SeenStatus> ot
                         .isEmpty();
     }
 
-    /** Its agent is about to replace its data, or an operator wants no commit to wait for it. */
+    /**
+     * Returns true if the node's agent is about to replace its data, or an operator has excluded the node from
+     * synchronous replication.
+     */
     boolean isLeaving(NodeId node) {
         return !isWaitedFor(node)
                 || Optional.ofNullable(others.get(node))
@@ -93,7 +99,7 @@ record HeardStandbys(NodeId self, ClusterState state, Map<NodeId, SeenStatus> ot
                 .isPresent();
     }
 
-    /** Of its data directory, however long ago it was heard. */
+    /** Returns the last reported incarnation of the node's data directory, regardless of the age of the report. */
     Optional<Incarnation> incarnation(NodeId node) {
         return incarnation(node, others);
     }

@@ -28,13 +28,16 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** What the loop remembers between two turns. Owned by the loop thread. */
+/** The state that the control loop keeps between iterations. Confined to the loop thread. */
 final class LoopMemory {
     private static final Duration FIRST_BACKOFF = Duration.ofMillis(500);
     private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(10);
     private static final Duration BETWEEN_SLOT_LOOKS = Duration.ofSeconds(5);
 
-    /** On an overloaded primary the check would often time out, and delay a change of the synchronous standbys meanwhile. */
+    /**
+     * The interval between checks of the replication slots on an overloaded primary. The check would often time out
+     * there, and meanwhile delay a change of the synchronous standbys.
+     */
     private static final Duration BETWEEN_SLOT_LOOKS_UNDER_LOAD = Duration.ofMinutes(5);
 
     private static final Duration OVERLOAD = Duration.ofSeconds(10);
@@ -42,16 +45,28 @@ final class LoopMemory {
     private static final Duration FAILURE_IS_FORGOTTEN = Duration.ofSeconds(15);
     private static final int MOST_STARTS = 3;
     private static final int MOST_FAILED_REWINDS = 3;
-    /** A clone from such a source would fail too. The limit covers the case that pg_rewind itself makes the source crash. */
+    /**
+     * How often a rewind is retried after losing its source. A clone from such a source would fail too. The limit
+     * covers the case that pg_rewind itself makes the source crash.
+     */
     private static final int MOST_LOST_REWIND_SOURCES = 30;
-    /** What is mounted late, or was full for a moment, is no reason to give data up. */
+    /**
+     * How long starts must keep failing before the data counts as unusable. A late mount or a briefly full disk is no
+     * reason to discard data.
+     */
     private static final Duration UNUSABLE = Duration.ofSeconds(30);
-    /** Each clone leaves the data of before on the disk. */
+    /**
+     * The minimum interval between clones that replace unusable data, because each one leaves the previous data
+     * directory on disk.
+     */
     private static final Duration BETWEEN_CLONES = Duration.ofDays(1);
 
-    /** Its operator may look only when the data of before are in use again. */
+    /**
+     * How long a failed clone is reported. The operator may check only after the previous data directory is in use
+     * again.
+     */
     private static final Duration FAILED_CLONE_IS_TOLD = Duration.ofMinutes(10);
-    /** Whatever is still needed has been tried again long before. */
+    /** How long a failed operation is reported. Any operation that is still needed is retried long before this. */
     private static final Duration FAILURE_IS_TOLD = FAILED_CLONE_IS_TOLD;
 
     private final Stopwatch silence;
@@ -155,7 +170,7 @@ final class LoopMemory {
             sinceSlow.restart();
         }
         boolean isSilent = seen.process() == ServerProcess.UNRESPONSIVE;
-        // A start that is slow to say so is still the same start.
+        // A server that becomes unresponsive during startup still counts as starting.
         boolean isStarting = seen.process() == ServerProcess.STARTING || (isSilent && starting.isRunning());
         starting.track(isStarting && operation.isEmpty());
         boolean isStandby = seen.process() == ServerProcess.IN_RECOVERY;
@@ -170,7 +185,9 @@ final class LoopMemory {
         trackStream(seen, (isStandby || seen.process() == ServerProcess.SLOW_STANDBY) && isPrimaryUp);
     }
 
-    /** A start counts as hung only by the time since its recovery last made progress. */
+    /**
+     * Records the progress of recovery. A start counts as hung only by the time since its recovery last made progress.
+     */
     void sawRecovery(boolean isAdvancing) {
         if (isAdvancing) {
             crashes = crashes.at(uptime.elapsed()).recovering();
@@ -188,8 +205,8 @@ final class LoopMemory {
         if (getsOn) {
             notStreaming.stop();
         }
-        // PostgreSQL asks for more WAL only when it has replayed what is here: until then nobody knows whether it would
-        // get some.
+        // PostgreSQL requests more WAL only after it has replayed its local WAL. Until then it is unknown whether
+        // streaming would work.
         boolean isDelayed = seen.replayDelay().isPresent() && !seen.isLocalReplayFinished();
         notStreaming.track(isExpected && !isStreaming && !isDelayed);
         if (isStreaming) {
@@ -198,7 +215,10 @@ final class LoopMemory {
         }
     }
 
-    /** While an operation starts, stops or replaces the server, nobody expects an answer of it. */
+    /**
+     * Tracks how long the server has been unresponsive. No response is expected while an operation starts, stops or
+     * replaces the server.
+     */
     void trackSilence(ServerObservation seen) {
         boolean isSilent = seen.process() == ServerProcess.UNRESPONSIVE || seen.writesHang();
         boolean isExpected = operation.isEmpty() || onlyTends;
@@ -212,13 +232,18 @@ final class LoopMemory {
         orphans.saw(seen, isExpected);
     }
 
-    /** This agent saw its server as primary under a safe lease. */
+    /** Records that this agent has observed its server as the primary under a safe lease. */
     void served(Epoch epoch) {
         servedEpoch = Optional.of(epoch);
         restartInPlace = false;
     }
 
-    /** @param onlyTends it leaves the server as it is: a position that was read for a choice stays true, and silence counts */
+    /**
+     * Records that an operation has started.
+     *
+     * @param onlyTends whether the operation leaves the server running unchanged, so that a WAL position reported for
+     *     an election stays valid and unresponsiveness is still tracked
+     */
     void operationStarted(Operation name, boolean onlyTends) {
         operation = Optional.of(name);
         this.onlyTends = onlyTends;
@@ -266,7 +291,7 @@ final class LoopMemory {
         cut = Optional.of(position);
     }
 
-    /** A start behind the fence has ended. */
+    /** Records the result of a fenced start. */
     void started(ActionResult<WalPosition> result) {
         boolean isForData = result instanceof ActionResult.Failed<WalPosition> failed && failed.isForData();
         failedStarts = isForData ? failedStarts + 1 : 0;
@@ -279,7 +304,10 @@ final class LoopMemory {
                 && (!sinceClone.isRunning() || sinceClone.elapsed().compareTo(BETWEEN_CLONES) > 0);
     }
 
-    /** One that failed, as where the data directory is a mount point, keeps nobody from trying the old data again. */
+    /**
+     * Records the result of a clone. After a failed clone, for example because the data directory is a mount point, the
+     * old data may be tried again.
+     */
     void cloned(ActionResult<Void> result) {
         if (result instanceof ActionResult.Done<Void> && failedStarts >= MOST_STARTS) {
             sinceClone.restart();
@@ -294,7 +322,10 @@ final class LoopMemory {
         }
     }
 
-    /** An operator may do anything with the server and its data: nothing that was learnt of them is true any more. */
+    /**
+     * Discards everything that is known about the server and its data, because an operator may change both during
+     * maintenance.
+     */
     void leftToOperator() {
         cut = Optional.empty();
         answer = Optional.empty();
@@ -327,12 +358,12 @@ final class LoopMemory {
         lostRewindSources = 0;
     }
 
-    /** Forgets why the last operation failed, when the operator has asked for something else. */
+    /** Clears the failure of the last operation, because the operator has requested a different one. */
     void forgetFailure() {
         failure = Optional.empty();
     }
 
-    /** The primary, about this standby's WAL. */
+    /** Records the primary's assessment of this standby's WAL. */
     void told(UpstreamAnswer said) {
         answer = Optional.of(said);
     }
@@ -347,7 +378,10 @@ final class LoopMemory {
         sinceSlots.restart();
     }
 
-    /** Until it says more it goes on waiting, for people. Tells whether there is still time to wait for what may pass. */
+    /**
+     * Begins a switchover attempt, and returns true if there is still time to wait for a temporary obstacle. Until the
+     * attempt reports progress, the status continues to show the previous reason for waiting.
+     */
     boolean beginHandOver(long switchoverId) {
         boolean mayPutOff = handOver.begin(switchoverId);
         handOver.lastReason().ifPresent(why -> describeOperation(SwitchoverActivity.postponed(why)));
@@ -363,7 +397,9 @@ final class LoopMemory {
         }
     }
 
-    /** The holder's server is stopped and comes back here: no other is to take over for that. */
+    /**
+     * Records that the lease holder's server is being restarted in place, so that the stop does not cause a failover.
+     */
     void comesBack() {
         restartInPlace = true;
     }
@@ -372,13 +408,18 @@ final class LoopMemory {
         order = next;
     }
 
-    /** Until this agent ends. What has failed before it says nothing about a stop. */
+    /**
+     * Records that the node is stopping, which lasts until this agent exits. The backoff of earlier failures does not
+     * apply to the stop.
+     */
     void stopping() {
         isStopping = true;
         sinceFailedOperation.stop();
     }
 
-    /** What the server has to say, and why the last clone failed, if that was lately: whatever has succeeded since. */
+    /**
+     * Returns the server's remarks, plus the failure of a recent clone even if other operations have succeeded since.
+     */
     Remarks remarks(Remarks ofServer) {
         boolean isTold =
                 sinceFailedClone.isRunning() && sinceFailedClone.elapsed().compareTo(FAILED_CLONE_IS_TOLD) < 0;
@@ -387,12 +428,15 @@ final class LoopMemory {
                 : ofServer;
     }
 
-    /** The last operation's failure; empty after a success. */
+    /** Returns the failure of the last operation, or an empty string after a success. */
     Optional<Remark> failure() {
         return failure;
     }
 
-    /** The epoch that this node gave back a moment ago; forgotten after a while, so that it may try again. */
+    /**
+     * Returns the epoch whose lease this node recently released after a failure. This expires after a while, so that
+     * the node can be elected again.
+     */
     Optional<Epoch> recentlyFailedEpoch() {
         boolean isRecent =
                 sinceFailedEpoch.isRunning() && sinceFailedEpoch.elapsed().compareTo(FAILURE_IS_FORGOTTEN) < 0;

@@ -11,31 +11,34 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** What the activities beside the loop run on, and how they wait there. A simulation brings its own, whose time is its own. */
+/**
+ * Provides the threads and the waiting primitives for the tasks that run alongside the control loop. The simulation
+ * supplies an implementation with virtual time.
+ */
 public interface LoopThreads {
-    /** Platform threads, and real time. */
+    /** The implementation with platform threads and real time. */
     LoopThreads REAL = new Real();
 
-    /** Runs one task at a time, in their order. */
+    /** Returns an executor that runs one task at a time, in submission order. */
     ExecutorService single(String name);
 
     /**
-     * Blocks until the future has come to something.
+     * Blocks until the future completes, and returns its result.
      *
-     * @throws TimeoutException when it has not by then
+     * @throws TimeoutException if it does not complete within the limit
      */
     <T> T outcome(CompletableFuture<T> future, Duration limit)
             throws InterruptedException, ExecutionException, TimeoutException;
 
     /**
-     * Blocks until it holds, or the thread is interrupted.
+     * Blocks until the condition holds, the limit expires, or the thread is interrupted.
      *
-     * @param look time between two looks
-     * @return whether it held by then
+     * @param look the polling interval
+     * @return true if the condition became true in time
      */
     boolean await(BooleanSupplier condition, Duration look, Duration limit);
 
-    /** Daemon threads, which wait by the process's monotonic clock. Thread-safe. */
+    /** Uses daemon threads and the monotonic clock of the process. This class is thread-safe. */
     final class Real implements LoopThreads {
         @Override
         public ExecutorService single(String name) {

@@ -39,14 +39,17 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out what the node's book decided: quick actions on the loop thread, long ones on the operation thread. */
+/**
+ * Executes the decisions of the node's rule table. Quick actions run on the loop thread, and long ones on the operation
+ * thread.
+ */
 final class NodeActions {
     private static final Logger LOG = LoggerFactory.getLogger(NodeActions.class);
     private static final Operation STARTING = OperationCode.START.named("starting");
     private static final Operation PROMOTING = OperationCode.PROMOTE.named("promoting");
     private static final Duration INITIALISE = Duration.ofMinutes(2);
 
-    /** Limits the time without progress. */
+    /** How long a start may go without progress. */
     private static final Duration START = Duration.ofMinutes(10);
 
     private static final Duration SHORT = Duration.ofSeconds(10);
@@ -98,7 +101,7 @@ final class NodeActions {
         return stop;
     }
 
-    /** Returns whether the book should be asked again in this turn. */
+    /** Executes the decision, and returns true if the rule table should be evaluated again in this iteration. */
     boolean perform(NodeDecision decision, NodeView view, SyncWork standbys) {
         PostgresServer server = parts.server();
         return switch (decision.action()) {
@@ -151,13 +154,16 @@ final class NodeActions {
         return false;
     }
 
-    /** The next turn sees what has come of it. */
+    /** Runs the action and returns false, because only the next iteration can see its result. */
     private static boolean begun(Runnable action) {
         action.run();
         return false;
     }
 
-    /** The guard first. Without a deadline the deadline's thread rests too; the next one comes with the resume. */
+    /**
+     * Suspends the lease deadline for a pause, in the guard first. Without a deadline the deadline thread is idle too.
+     * Resuming sets the next deadline.
+     */
     private boolean rest() {
         if (!parts.guard().markPaused()) {
             return false;
@@ -166,7 +172,10 @@ final class NodeActions {
         return true;
     }
 
-    /** While a resume waits for it, every renewal names the resume: also when its first deadline has passed without an answer. */
+    /**
+     * Sends a renewal. While a resume is pending, every renewal refers to that resume, even if its first deadline has
+     * passed without a response.
+     */
     private boolean renew(NodeView view) {
         if (view.state().pause().kind() == PauseState.Kind.RESUMING) {
             return renewToResume(view);
@@ -203,7 +212,7 @@ final class NodeActions {
                     .addKeyValue("node", parts.self())
                     .addKeyValue("epoch", lease.epoch())
                     .addKeyValue("outcome", outcome)
-                    .log("the lease was released");
+                    .log("released the lease");
             if (!outcome.isApplied()) {
                 renewals.notReleased(outcome);
             }
@@ -228,7 +237,8 @@ final class NodeActions {
         boolean isVacant = view.state().lease().isEmpty();
         Operation name = OperationCode.STOP_WAL_RECEIVER.named("cutting the receiver");
         memory.operationStarted(name, false);
-        // While nobody holds the lease, whatever comes next is not followed from before.
+        // While no node holds the lease, promise the next epoch, so that no WAL from an earlier epoch is received any
+        // more.
         Epoch promised = isVacant ? after.next() : after;
         Optional<Long> doubt = view.othersDoubt();
         operations.run(() -> standby.cut(promised, doubt), (result, seen) -> {
@@ -244,7 +254,7 @@ final class NodeActions {
     private ActionResult<WalPosition> promised(
             Epoch after, Optional<Long> doubt, ActionResult.Done<WalPosition> done, ServerObservation seen) {
         if (seen.incarnation().isEmpty()) {
-            return ActionResult.failed("which life of its data directory this is, is not known: it cannot promise");
+            return ActionResult.failed("the incarnation of the data directory is unknown, so this node cannot give a promise for the election");
         }
         memory.cutAt(new CutPosition(after, done.value(), seen.incarnation().get(), doubt));
         return done;
@@ -312,7 +322,10 @@ final class NodeActions {
         return true;
     }
 
-    /** Commits that waited are visible afterwards: a new proof has them confirmed before anybody gets in again. */
+    /**
+     * Makes the server refuse clients. Commits that were waiting become visible as a result, so the synchronous
+     * standbys must confirm them before clients are admitted again.
+     */
     private boolean refuseClients() {
         DoubtSteps steps = parts.server().doubtSteps().orElseThrow();
         return run(
@@ -331,7 +344,10 @@ final class NodeActions {
                 orders::end);
     }
 
-    /** The book starts it again, as any server that is down, and a holder's is promoted. */
+    /**
+     * Stops the server for a restart. The rule table then starts it like any stopped server, and promotes it if this
+     * node holds the lease.
+     */
     private boolean restart(NodeView view) {
         if (view.server().process().isPrimary()) {
             memory.comesBack();
@@ -353,7 +369,10 @@ final class NodeActions {
                 () -> parts.server().keepSlots(standbys, SHORT));
     }
 
-    /** A holder that cannot do this cannot be primary: the book then gives the lease back. */
+    /**
+     * Runs an operation that the lease holder needs to become the primary. If it fails, the rule table releases the
+     * lease.
+     */
     private <T> boolean asHolder(NodeView view, Operation name, Supplier<ActionResult<T>> operation) {
         return asHolder(view, name, operation, done -> {});
     }
@@ -391,7 +410,7 @@ final class NodeActions {
         parts.journal().note(Note.of(parts.log().applied().state().lastEpoch(), EventCode.PROMOTED, what));
     }
 
-    /** What is tried again and again fails for the same reason: once is enough. */
+    /** Records a failure in the event log, unless it repeats the previous failure. */
     private void noteFailure(String what) {
         if (!what.equals(notedFailure)) {
             notedFailure = what;
@@ -413,7 +432,7 @@ final class NodeActions {
             LOG.atDebug()
                     .addKeyValue("node", parts.self())
                     .addKeyValue("operation", name.text())
-                    .log("an operation ended");
+                    .log("an operation completed");
             memory.operationSucceeded();
         }
         finished.accept(seen);

@@ -19,13 +19,14 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the loop works with; made by the composition root, or of fakes by a test.
+ * The dependencies of the control loop. The composition root creates them, and tests supply fakes.
  *
- * @param margin what it keeps of its lease, and whether it may become primary with that
- * @param adoptionObstacle why the data that this node brings must not found a cluster, as things stand
- * @param founding what to propose when this node leads a group whose cluster is not founded yet
- * @param nanoTime monotonic time of this process
- * @param exit called when the agent must leave: the reason; the server has been ended
+ * @param margin computes the lease margin, and whether the node may become the primary with it
+ * @param adoptionObstacle supplies the current reason why this node's existing data must not be used to bootstrap a
+ *     cluster
+ * @param founding the command to propose if this node becomes the Raft leader before the cluster has been created
+ * @param nanoTime the monotonic clock of this process
+ * @param exit called with the reason when the agent must exit, after the server has been killed
  */
 public record NodeParts(
         NodeId self,
@@ -48,7 +49,7 @@ public record NodeParts(
         LoopThreads threads,
         Consumer<String> exit) {
 
-    /** The same with another hand on the guard. */
+    /** Returns a copy with a different guard. */
     NodeParts with(LeaseGuard hand) {
         return new NodeParts(
                 self,
@@ -72,7 +73,11 @@ public record NodeParts(
                 exit);
     }
 
-    /** @param loop takes work to the loop thread */
+    /**
+     * Creates the failure detector.
+     *
+     * @param loop submits tasks to the loop thread
+     */
     DoubtWatch doubtWatch(Executor loop) {
         return new DoubtWatch(
                 self, server.doubtSteps(), statuses::others, threads.single("primary-probe"), loop, nanoTime);

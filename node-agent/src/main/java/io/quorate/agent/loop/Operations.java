@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs long operations, one at a time, on the thread {@code operation}. Each ends with a fresh look at the server, taken on the same
- * thread: a decision after it never rests on what was seen before it.
+ * Runs long operations, one at a time, on the thread {@code operation}. After each operation, the same thread observes
+ * the server again, so that no later decision is based on an earlier observation.
  */
 final class Operations implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
@@ -40,7 +40,7 @@ final class Operations implements AutoCloseable {
         this.thread = threads.single("operation");
     }
 
-    /** Runs the operation, then hands its result and the look after it to the loop. */
+    /** Runs the operation, and then passes its result and a fresh observation to the loop. */
     <T> void run(Supplier<ActionResult<T>> operation, BiConsumer<ActionResult<T>, ServerObservation> onLoop) {
         thread.execute(() -> {
             began(Thread.currentThread());
@@ -56,7 +56,10 @@ final class Operations implements AutoCloseable {
         isBrokenOffForReinit = false;
     }
 
-    /** What broke it off says nothing to the look that follows, unless that is the end of the agent. */
+    /**
+     * Marks the operation as finished. Clears a pending interrupt so that it does not affect the following observation,
+     * unless the agent is shutting down.
+     */
     private synchronized void ended() {
         underWay = null;
         if (!thread.isShutdown()) {
@@ -64,7 +67,7 @@ final class Operations implements AutoCloseable {
         }
     }
 
-    /** Interrupts what is under way, as the end of the agent would: it fails. */
+    /** Interrupts the running operation, which then fails, as it would at an agent shutdown. */
     synchronized void breakOff() {
         if (underWay != null) {
             underWay.interrupt();
@@ -72,8 +75,9 @@ final class Operations implements AutoCloseable {
     }
 
     /**
-     * Interrupts a rejoin when the operator has asked for a new clone, so that the request does not wait for hours. The loop calls this in every
-     * turn, because the operation may not have reached its thread yet. It is interrupted only once, which leaves it time to clean up.
+     * Interrupts a rejoin when the operator has asked for a new clone, so that the request does not wait for hours. The
+     * loop calls this in every iteration, because the operation may not have reached its thread yet. It is interrupted
+     * only once, which leaves it time to clean up.
      */
     synchronized void breakOffForReinit(NodeMemory memory) {
         boolean isRejoining = memory.operation()
@@ -86,7 +90,10 @@ final class Operations implements AutoCloseable {
         }
     }
 
-    /** A part of the operation under way that may take long, and is of no use without the lease in which it was begun. */
+    /**
+     * Runs a part of the current operation that may take long and is pointless once the lease is lost.
+     * {@link #breakOffPart} can interrupt it.
+     */
     void breakable(Runnable part) {
         isBreakable(true);
         try {
@@ -100,30 +107,36 @@ final class Operations implements AutoCloseable {
         isBreakable = is;
     }
 
-    /** {@link #breakOff}, if the operation has come to such a part. */
+    /** Calls {@link #breakOff} if the operation is in a part that was started with {@link #breakable}. */
     synchronized void breakOffPart() {
         if (isBreakable) {
             breakOff();
         }
     }
 
-    /** An operation that throws has a bug; the node must go on deciding, and say so. */
+    /**
+     * Converts an exception into a failed result. An exception indicates a bug, which must be reported while the node
+     * keeps making decisions.
+     */
     private static <T> ActionResult<T> guarded(Supplier<ActionResult<T>> operation) {
         try {
             return operation.get();
         } catch (RuntimeException bug) {
-            LOG.atError().setCause(bug).log("an operation ended in an exception");
+            LOG.atError().setCause(bug).log("an operation failed with an unexpected exception");
             return ActionResult.failed("internal error: " + bug);
         }
     }
 
-    /** Interrupts what is under way, and waits for its end, at most 1 s: the next agent has to renew the lease. */
+    /**
+     * Interrupts the running operation and waits for it to finish. The wait is limited to 1 s, because the next agent
+     * has to renew the lease.
+     */
     @Override
     public void close() {
         thread.shutdownNow();
         try {
             if (!thread.awaitTermination(LONGEST_END_SECONDS, TimeUnit.SECONDS)) {
-                LOG.atWarn().log("an operation goes on while the agent is closed");
+                LOG.atWarn().log("an operation is still running while the agent shuts down");
             }
         } catch (InterruptedException hurried) {
             Thread.currentThread().interrupt();

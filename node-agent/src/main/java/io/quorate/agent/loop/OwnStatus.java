@@ -13,7 +13,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Tells the others what this node is, at once when they wait for it. Owned by the loop thread. */
+/**
+ * Publishes this node's status to the other nodes, immediately if they are waiting for the change. Confined to the loop
+ * thread.
+ */
 final class OwnStatus {
     private final NodeParts parts;
     private final LoopMemory memory;
@@ -41,7 +44,8 @@ final class OwnStatus {
                 memory.recentlyFailedEpoch(),
                 memory.failure(),
                 memory.remarks(parts.server().remarks()));
-        // A timeline that was opened by hand is no free number while its server is down either.
+        // Keep reporting the last timeline while the server is down, because the number of a manually created timeline
+        // must not be reused.
         NodeStatus status =
                 written.isInMaintenance() ? written.orTimeline(published.flatMap(NodeStatus::timeline)) : written;
         boolean isUrgent = published
@@ -58,14 +62,14 @@ final class OwnStatus {
         parts.statuses().publish(status, isUrgent);
     }
 
-    /** What was heard of every node, this one included. */
+    /** Returns the latest status of every node, including this one. */
     Map<NodeId, SeenStatus> withOthers() {
         Map<NodeId, SeenStatus> statuses = new HashMap<>(parts.statuses().others());
         published.ifPresent(own -> statuses.put(parts.self(), new SeenStatus(own, Duration.ZERO)));
         return statuses;
     }
 
-    /** Another node is recorded as primary, and has said so itself a moment ago. */
+    /** Returns true if another node is recorded as the primary and has recently reported that role itself. */
     boolean isPrimaryUp(ClusterState state) {
         return state.primary()
                 .map(Promotion::holder)

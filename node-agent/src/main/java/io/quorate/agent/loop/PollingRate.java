@@ -9,15 +9,27 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** Whether a change of the own server is awaited that is worth many looks. Owned by the loop thread. */
+/**
+ * Decides whether the local server should be polled frequently because a change is expected. Confined to the loop
+ * thread.
+ */
 final class PollingRate {
-    /** Standbys that are there confirm within a second or two; for those that are not, it may be days. */
+    /**
+     * How long to poll frequently while clients wait to be admitted. Available standbys confirm within a second or two,
+     * but absent ones may take days.
+     */
     static final Duration LONGEST_FOR_ADMISSION = Duration.ofSeconds(5);
 
-    /** A node that has not promised by then may be unable to, and a vacancy may last for days. */
+    /**
+     * How long to poll frequently before this node's promise. A node that has not promised by then may be unable to,
+     * and the lease may stay unassigned for days.
+     */
     static final Duration LONGEST_FOR_PROMISE = Duration.ofSeconds(5);
 
-    /** Of processes without a postmaster. In a pause nobody ends them. */
+    /**
+     * How long to poll frequently for processes without a postmaster to exit. While the cluster is paused, they are not
+     * killed.
+     */
     static final Duration LONGEST_FOR_END = Duration.ofSeconds(1);
 
     private final NodeId self;
@@ -31,9 +43,9 @@ final class PollingRate {
     }
 
     /**
-     * Asked in every turn.
+     * Returns true if the server should be polled frequently now. Must be called in every loop iteration.
      *
-     * @param server as it was seen last; empty before the first look
+     * @param server the latest observation of the server; empty before the first one
      */
     boolean isDue(ClusterState state, Optional<ServerObservation> server, NodeMemory memory) {
         awaitsAdmission.track(
@@ -48,7 +60,8 @@ final class PollingRate {
                 awaitsPromise.isRunning() && awaitsPromise.elapsed().compareTo(LONGEST_FOR_PROMISE) < 0;
         boolean isTarget =
                 state.switchover().filter(asked -> asked.to().equals(self)).isPresent();
-        // Nothing is to be seen of a server that is down: its start tells its end. Every operation ends with a look.
+        // A stopped server need not be polled, because the start operation reports when it is done. Every operation
+        // ends with an observation.
         boolean isUp =
                 server.filter(seen -> seen.process() != ServerProcess.DOWN).isPresent();
         return isUp
@@ -59,7 +72,7 @@ final class PollingRate {
                         || (isTarget && state.lease().isPresent()));
     }
 
-    /** Clients wait for the standbys of a server that has just been promoted. */
+    /** Returns true if this node has just been promoted and clients are waiting for its standbys to confirm. */
     private boolean awaitsAdmission(ClusterState state, ServerObservation seen) {
         boolean isOwn =
                 state.primary().filter(primary -> primary.holder().equals(self)).isPresent();

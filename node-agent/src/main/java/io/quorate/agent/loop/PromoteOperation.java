@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The holder's way out of recovery: reserve a timeline number through the log, promote onto it, record the promotion. No client is
- * admitted before it is recorded and its epoch established, so nothing is acknowledged on a timeline that the log has not heard of.
- * Runs on the operation thread.
+ * Promotes the lease holder: reserves a timeline number in the Raft log, promotes the server onto it, and records the
+ * promotion. No client is admitted until the promotion is recorded and its epoch is established, so no commit is
+ * acknowledged on a timeline that the Raft log does not know. Runs on the operation thread.
  */
 final class PromoteOperation {
     private static final Logger LOG = LoggerFactory.getLogger(PromoteOperation.class);
@@ -39,7 +39,10 @@ final class PromoteOperation {
     private static final Duration ADMISSION = Duration.ofSeconds(10);
     private static final int TRIES = 3;
 
-    /** Each number that is skipped costs a file; a node with foreign data may have any. */
+    /**
+     * The maximum number of timeline numbers to skip. Each skipped number costs a file, and a node with foreign data
+     * may report any number.
+     */
     private static final int MOST_SKIPPED = 16;
 
     private final NodeParts parts;
@@ -48,7 +51,11 @@ final class PromoteOperation {
     private final SyncSet set;
     private final Epoch epoch;
 
-    /** @param set whom its commits wait for from the first one on */
+    /**
+     * Creates the operation.
+     *
+     * @param set the synchronous standbys that apply from the first commit
+     */
     PromoteOperation(NodeParts parts, SeenProposals proposals, NodeView view, SyncSet set) {
         this.parts = parts;
         this.proposals = proposals;
@@ -59,9 +66,10 @@ final class PromoteOperation {
 
     ActionResult<Promoted> run() {
         if (!isOfKnownLife()) {
-            return ActionResult.failed("the data directory is not known to be the one that this node was chosen for");
+            return ActionResult.failed("could not verify that the data directory is the one with which this node was elected");
         }
-        // Before the number is reserved: once one is, only the last holder may be the first primary.
+        // Record the system identifier before reserving a timeline. Once one is reserved, only the last lease holder
+        // may become the first primary.
         Optional<String> refusal = view.state().systemIdentifier().isEmpty() ? recordIdentity() : Optional.empty();
         if (refusal.isPresent()) {
             return ActionResult.failed(refusal.get());
@@ -71,7 +79,7 @@ final class PromoteOperation {
         }
         Optional<Timeline> reserved = reserve();
         if (reserved.isEmpty()) {
-            return ActionResult.failed("no timeline number could be reserved in epoch " + epoch);
+            return ActionResult.failed("could not reserve a timeline number in epoch " + epoch);
         }
         reserveWal();
         ActionResult<Promoted> result =
@@ -92,7 +100,10 @@ final class PromoteOperation {
                 : ActionResult.done();
     }
 
-    /** A failure does not prevent the promotion. The slots are then created after it, and hold the WAL from the fork on. */
+    /**
+     * Creates the replication slots before the promotion. A failure does not prevent the promotion. The slots are then
+     * created after it, and hold the WAL from the fork on.
+     */
     private void reserveWal() {
         Optional<RejoinSteps> steps = parts.server().rejoinSteps();
         if (steps.isPresent()
@@ -104,18 +115,27 @@ final class PromoteOperation {
         }
     }
 
-    /** It may be another one as long as nobody can say: what it lacks would be lost. */
+    /**
+     * Returns false if the lease names a data directory incarnation but the current one is unknown. The directory may
+     * then be a different one, and any WAL that it lacks would be lost.
+     */
     private boolean isOfKnownLife() {
         Optional<Incarnation> chosen = view.state().lease().flatMap(Lease::incarnation);
         return chosen.isEmpty() || view.server().incarnation().isPresent();
     }
 
-    /** Asked right before the call to PostgreSQL: the same epoch, and time enough for the call itself. */
+    /**
+     * Returns true if the lease is safe in the same epoch, with enough time for the promotion call. This is checked
+     * immediately before the call to PostgreSQL.
+     */
     private boolean isLeaseSafe() {
         return parts.clock().isSafeIn(epoch) || isHeldInPause();
     }
 
-    /** The pause was recorded while this was under way: the lease has no deadline, and nobody can take it away. */
+    /**
+     * Returns true if the cluster was paused during this operation. The lease then has no deadline and cannot be taken
+     * away.
+     */
     private boolean isHeldInPause() {
         ClusterState now = parts.log().applied().state();
         return now.pause().kind() == PauseState.Kind.PAUSED
@@ -136,8 +156,8 @@ final class PromoteOperation {
     }
 
     /**
-     * Higher than any that was reserved, or that this server has. Also than one that somebody has opened by hand on another node a
-     * moment ago: it would pass for this one later.
+     * Returns a timeline number above every reserved one and above this server's own. It also exceeds any timeline that
+     * was just created manually on another node, which could later be mistaken for this one.
      */
     private Timeline nextTimeline() {
         Optional<Timeline> last = parts.log().applied().state().lastTimeline().map(ReservedTimeline::timeline);
@@ -161,7 +181,7 @@ final class PromoteOperation {
             }
         }
         if (!record(promoted)) {
-            return ActionResult.failed("the promotion to timeline " + promoted.timeline() + " could not be recorded");
+            return ActionResult.failed("could not record the promotion to timeline " + promoted.timeline());
         }
         ActionResult<Void> slots = parts.server().keepSlots(standbys(), ADMISSION);
         return slots instanceof ActionResult.Failed<Void> failed
@@ -172,12 +192,12 @@ final class PromoteOperation {
     private Optional<String> recordIdentity() {
         Optional<Long> local = view.server().systemIdentifier();
         if (local.isEmpty()) {
-            return Optional.of("the system identifier of this node's data is not known");
+            return Optional.of("could not determine the system identifier of this node's data directory");
         }
         ProposalOutcome outcome = proposals.propose(new RecordSystemIdentifier(parts.self(), epoch, local.get()));
         return outcome.isApplied()
                 ? Optional.empty()
-                : Optional.of("the system identifier could not be recorded: " + outcome);
+                : Optional.of("could not record the system identifier: " + outcome);
     }
 
     private boolean record(Promoted promoted) {

@@ -5,8 +5,8 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * A switchover that waits for what would keep clients out for long. They write on meanwhile, and the node does all that it does at other times.
- * Owned by the loop thread.
+ * Tracks a switchover that is postponed because of a condition that would prolong the outage. Meanwhile clients keep
+ * writing, and the node operates normally. Confined to the loop thread.
  */
 final class PutOffHandOver {
     /** How long a switchover is postponed while the target's replay does not catch up. */
@@ -37,7 +37,10 @@ final class PutOffHandOver {
         return sinceProgress.elapsed().compareTo(LONGEST) < 0;
     }
 
-    /** A backlog that is smaller than ever before is progress. It cannot shrink forever, so the wait ends. */
+    /**
+     * Records a postponement. A replay backlog that is smaller than ever before counts as progress. The backlog cannot
+     * shrink forever, so the wait ends.
+     */
     void putOff(String why, long bytesToReplay) {
         if (bytesToReplay < smallestBacklog - SIGNIFICANT_BYTES) {
             smallestBacklog = bytesToReplay;
@@ -47,12 +50,12 @@ final class PutOffHandOver {
         reason = why;
     }
 
-    /** Why the attempt before came to nothing; empty when this is the first. */
+    /** Returns why the previous attempt was postponed, or empty if this is the first attempt. */
     Optional<String> lastReason() {
         return Optional.of(reason).filter(why -> !why.isEmpty());
     }
 
-    /** Why nothing is done about it now; empty when it is due. */
+    /** Returns why the switchover is currently postponed, or empty if the next attempt is due. */
     Optional<String> reason() {
         boolean isWaiting = sinceLast.isRunning() && sinceLast.elapsed().compareTo(BETWEEN_TRIES) < 0;
         return isWaiting ? Optional.of(reason) : Optional.empty();

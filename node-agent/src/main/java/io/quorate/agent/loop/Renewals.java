@@ -29,16 +29,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends renewals and turns their outcomes into deadlines. The clock is read before a renewal is submitted; only its own application
- * extends anything; an outcome that is not known extends nothing. Owned by the loop thread.
+ * Sends lease renewals and converts their outcomes into deadlines. The clock is read before a renewal is submitted. A
+ * renewal extends the deadline only when it is known to be applied, so an unknown outcome extends nothing. Confined to
+ * the loop thread.
  */
 final class Renewals {
     private static final Logger LOG = LoggerFactory.getLogger(Renewals.class);
     private static final Duration AFTER_FAILURE = Duration.ofMillis(200);
     private static final Duration USUAL_ANSWER = Duration.ofMillis(200);
     /**
-     * How long the lease lasts while the agent is restarted. The server goes on meanwhile; should its host be lost in this time, the others wait
-     * for longer.
+     * The lease duration during an agent restart. The server keeps running meanwhile. If its host fails in this period,
+     * the failover takes longer.
      */
     private static final Duration AWAY = Duration.ofSeconds(30);
 
@@ -55,18 +56,26 @@ final class Renewals {
     private boolean lastFailed;
     private long lastCountedAt;
     private Optional<Long> seenDoubt = Optional.empty();
-    /** The resume whose first renewal was sent; they are numbered from 1. */
+    /** The number of the resume whose first renewal has been sent. Resumes are numbered from 1. */
     private long boundResume;
-    /** Since the agent is about to be restarted. */
+    /**
+     * Present once the agent is about to be restarted. The future completes when the lease has been extended for the
+     * restart.
+     */
     private Optional<CompletableFuture<Void>> leaving = Optional.empty();
 
-    /** The number of the first renewal that was sent for the restart; 0 before. */
+    /** The number of the first renewal that was sent for the restart, or 0 before that. */
     private long leavingSince;
 
-    /** The last renewal that may have made the lease shorter. */
+    /** The last renewal that may have shortened the lease. */
     private Optional<Shortening> shortening = Optional.empty();
 
-    /** @param renewals that were applied before; once another one is, this one makes nothing shorter */
+    /**
+     * Identifies a renewal that shortens the lease.
+     *
+     * @param renewals the number of renewals that were applied before it; once another one is applied, this renewal can
+     *     no longer shorten the lease
+     */
     private record Shortening(Epoch epoch, long renewals, Duration duration) {}
 
     Renewals(
@@ -101,14 +110,14 @@ final class Renewals {
         return isAnswered ? RenewalView.NOT_DUE : RenewalView.IN_FLIGHT;
     }
 
-    /** A release was sent: no renewal until its outcome is known, or did not come in time. */
+    /** Records that a release was sent. No renewal is sent until its outcome is known or has timed out. */
     void releasing() {
         sinceReleased.restart();
     }
 
     /**
-     * It was not applied. One that was refused tells of a renewal before it that this node may not have applied yet. The next release follows the
-     * next renewal, which is therefore due at once.
+     * Records that the release was not applied. A rejection indicates an earlier renewal that this node may not have
+     * applied yet. The next release must follow the next renewal, which is therefore due immediately.
      */
     void notReleased(ProposalOutcome outcome) {
         sinceReleased.stop();
@@ -123,8 +132,9 @@ final class Renewals {
     }
 
     /**
-     * The state counts every renewal that is known to be applied. The leader's answer may come before this node has applied it, and a
-     * release that counts one too few is refused. So is one that follows a renewal which is still on its way.
+     * Returns true if the given state includes every renewal that is known to be applied, and no response is imminent.
+     * The leader's response can arrive before this node has applied the renewal, and a release with an outdated renewal
+     * count is rejected. So is a release that follows a renewal in flight.
      */
     boolean areCountedIn(AppliedState applied) {
         boolean isAnswerNear = lastAnswered != lastSent
@@ -134,11 +144,12 @@ final class Renewals {
     }
 
     /**
-     * The agent is about to be restarted, and nobody will renew meanwhile. The next renewal counts for longer than usual; it is due at once, and
-     * the last one.
+     * Prepares for an agent restart, during which the lease is not renewed. One last renewal, with a longer duration
+     * than usual, is due immediately.
      *
-     * @param isServing this node's server accepts writes, and goes on without the agent
-     * @param kept completes when it has been applied, and guard and clock have its deadline; at once where there is nothing to keep
+     * @param isServing whether this node's server accepts writes and keeps running without the agent
+     * @param kept completes when that renewal is applied and both the guard and the clock have its deadline, or
+     *     immediately if there is no lease to keep
      */
     void leave(ClusterState state, boolean isServing, CompletableFuture<Void> kept) {
         if (!isServing || !clock.isSafe() || !mayChooseDuration(state)) {
@@ -150,7 +161,10 @@ final class Renewals {
         sinceSent.stop();
     }
 
-    /** A renewal ends a doubt, and the standbys wait for that: the next one is due at once. */
+    /**
+     * Makes the next renewal due immediately if the lease is newly suspected. A renewal clears the suspicion, and the
+     * standbys are waiting for that.
+     */
     void answerDoubt(Optional<Long> doubtedAt) {
         if (doubtedAt.isPresent() && !doubtedAt.equals(seenDoubt)) {
             sinceSent.stop();
@@ -158,14 +172,18 @@ final class Renewals {
         seenDoubt = doubtedAt;
     }
 
-    /** A new lease: the first renewal is due at once. */
+    /** Resets the state for a new lease, whose first renewal is due immediately. */
     void forget() {
         sinceSent.stop();
         sinceReleased.stop();
         lastFailed = false;
     }
 
-    /** @param position end of the WAL, if this node is primary */
+    /**
+     * Sends a renewal of the current lease.
+     *
+     * @param position the end of the WAL, if this node is the primary
+     */
     void send(ClusterState state, Optional<WalPosition> position) {
         Lease lease = state.lease().orElseThrow();
         ClusterSettings settings = state.settings();
@@ -194,9 +212,11 @@ final class Renewals {
     }
 
     /**
-     * An agent that was restarted finds the long deadline of {@link #leave}, and the coordinator is to count the usual time again. So the later
-     * deadline goes first, from guard and clock: the lease may end by the shorter count as soon as this is sent. Once is enough: those that
-     * follow while the answer is awaited come later, and last no less.
+     * Sends a renewal with an explicit duration, which may shorten the lease. For example, a restarted agent finds the
+     * long deadline from {@link #leave}, and the coordinator must return to the usual duration. The deadline in the
+     * guard and the clock is shortened first, because the lease may expire by the shorter duration as soon as this
+     * renewal is sent. Doing so once is enough: renewals that follow while the response is pending are sent later and
+     * last no less.
      */
     private void sendFor(Duration duration, Lease lease, ClusterSettings settings, Optional<WalPosition> position) {
         clock.startEpoch(lease.epoch());
@@ -210,7 +230,7 @@ final class Renewals {
             Duration kept = margin.forRenewal(duration, settings);
             sentAt = clock.beginBoundRenewal(duration, kept);
             if (!isBoundBy(sentAt.deadline(duration, kept))) {
-                LOG.atWarn().addKeyValue("epoch", lease.epoch()).log("the guard could not be told; the renewal waits");
+                LOG.atWarn().addKeyValue("epoch", lease.epoch()).log("could not shorten the guard's deadline; postponing the lease renewal");
                 notSent();
                 return;
             }
@@ -224,7 +244,10 @@ final class Renewals {
                 settings);
     }
 
-    /** The guard has no later deadline. One that is dead may come back with any that it was ever given. */
+    /**
+     * Ensures that the guard has no deadline after {@code latest}, and returns false if that is not certain. A dead
+     * guard may come back with any deadline that it was ever given.
+     */
     private boolean isBoundBy(Duration latest) {
         Optional<Duration> armed = guard.armedUntil();
         if (armed.isEmpty()) {
@@ -234,16 +257,20 @@ final class Renewals {
         return armed.get().compareTo(latest) <= 0 || guard.arm(latest);
     }
 
-    /** After a release whose outcome is not known the lease begins anew: only a renewal that is sent from now on counts. */
+    /**
+     * Starts timing a renewal. After a release with an unknown outcome, a new tenure begins, and only renewals that are
+     * sent from now on count.
+     */
     private SentAt begin(Lease lease) {
         clock.startEpoch(lease.epoch());
         return clock.beginRenewal();
     }
 
     /**
-     * The first of them arms guard and clock with its own deadline before it is sent: from then on the resume may have ended, and the
-     * lease with it. A later one waits for its answer like any other renewal: should the first have been applied, nothing that is
-     * not known to be applied may move its deadline. Nor may it give another one after a release, which takes the deadline away.
+     * Sends a renewal that ends a pause. Before the first such renewal is sent, the guard and the clock are armed with
+     * its deadline, because from then on the pause may have ended and the lease can expire. Later renewals wait for
+     * their response as usual: if the first was applied, only a renewal that is known to be applied may move its
+     * deadline. A later renewal must not set a new deadline after a release either, which clears the deadline.
      */
     void sendToResume(Lease lease, ClusterSettings settings, Optional<WalPosition> position, long resumeNumber) {
         boolean isFirst = clock.deadline().isEmpty() && resumeNumber != boundResume;
@@ -251,7 +278,7 @@ final class Renewals {
         if (isFirst) {
             Duration kept = margin.forRenewal(lease.duration(), settings);
             if (!guard.arm(sentAt.deadline(lease.duration(), kept))) {
-                LOG.atWarn().addKeyValue("epoch", lease.epoch()).log("the guard could not be armed; the resume waits");
+                LOG.atWarn().addKeyValue("epoch", lease.epoch()).log("could not arm the guard; postponing the resume");
                 notSent();
                 return;
             }
@@ -266,7 +293,7 @@ final class Renewals {
                 settings);
     }
 
-    /** As good as sent and failed: tried again after the same pause. */
+    /** Treats a renewal that could not be sent as failed, so that it is retried after the same pause. */
     private void notSent() {
         lastAnswered = ++lastSent;
         lastFailed = true;
@@ -299,24 +326,27 @@ final class Renewals {
             LOG.atWarn()
                     .addKeyValue("epoch", epoch)
                     .addKeyValue("rejection", refused.rejection())
-                    .log("a renewal was refused: the lease is gone");
+                    .log("a lease renewal was rejected: this node no longer holds the lease");
             clock.end(epoch);
         } else if (lastFailed) {
             LOG.atInfo()
                     .addKeyValue("epoch", epoch)
                     .addKeyValue("outcome", outcome)
-                    .log("a renewal was not confirmed; it extends nothing");
+                    .log("a lease renewal was not confirmed, so the deadline is not extended");
         }
     }
 
-    /** The lease is held as before, and what was sent is to be judged anew: a renewal or a pause came first. */
+    /**
+     * Returns true if the renewal was rejected only because another renewal or a pause came first. The lease is still
+     * held, and the renewal must be decided again.
+     */
     private static boolean isOvertaken(Rejection refusal) {
         return refusal.code() == Rejection.Code.RENEWED_MEANWHILE || refusal.code() == Rejection.Code.PAUSED;
     }
 
     /**
-     * The guard first: should it fail, it fires at the former deadline, and so does the clock. Answers may overtake each other, and an earlier
-     * deadline takes nothing from a later one.
+     * Extends the deadline, in the guard first. If arming fails, both the guard and the clock keep the previous
+     * deadline. Responses can arrive out of order, so an earlier deadline never replaces a later one.
      */
     private void extend(long number, SentAt sentAt, Duration duration, Duration kept, Epoch epoch) {
         if (!clock.isOf(sentAt)) {
@@ -332,13 +362,14 @@ final class Renewals {
                 leaving.ifPresent(answer -> answer.complete(null));
             }
         } else {
-            LOG.atWarn().addKeyValue("epoch", epoch).log("the guard could not be armed; the renewal extends nothing");
+            LOG.atWarn().addKeyValue("epoch", epoch).log("could not arm the guard, so the lease renewal does not extend the deadline");
         }
     }
 
     /**
-     * Only a primary's position says what has been written; a standby's would say less than the last primary's. Of one that refuses its agent the
-     * last checkpoint is known: it counts where it is later than what was told before.
+     * Returns the WAL position to include in a renewal. Only a primary's position shows what has been written, and a
+     * standby's could be behind that of the last primary. For a primary that refuses the agent's connection, only the
+     * last checkpoint is known, and it is used if it is later than the position already recorded.
      */
     static Optional<WalPosition> ownPosition(NodeView view) {
         return switch (view.server().process()) {

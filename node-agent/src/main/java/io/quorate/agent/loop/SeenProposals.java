@@ -10,8 +10,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Proposes on behalf of an operation and waits until this node has applied the result itself: the loop's next look at the log then
- * includes it. What it has not applied in time counts as not known, though the leader knows. For the operation thread, which may block.
+ * Proposes a command on behalf of an operation, and waits until this node has applied the result, so that the loop's
+ * next read of the Raft log includes it. A result that is not applied locally in time counts as unknown, even though
+ * the leader knows it. Runs on the operation thread, which may block.
  */
 final class SeenProposals {
     private static final Duration LIMIT = Duration.ofSeconds(3);
@@ -26,7 +27,11 @@ final class SeenProposals {
         this(proposals, log, threads, LIMIT);
     }
 
-    /** @param limit for the answer, and then once more for this node to apply it */
+    /**
+     * Creates an instance with the given timeout.
+     *
+     * @param limit the timeout for the response, and again for this node to apply it
+     */
     SeenProposals(Proposals proposals, ClusterLog log, LoopThreads threads, Duration limit) {
         this.proposals = proposals;
         this.log = log;
@@ -44,20 +49,20 @@ final class SeenProposals {
             } else if (outcome instanceof ProposalOutcome.Rejected refused) {
                 isSeen = awaitIndex(refused.index());
             }
-            return isSeen ? outcome : new ProposalOutcome.Unknown("this node's own log has not come that far");
+            return isSeen ? outcome : new ProposalOutcome.Unknown("this node has not applied the command to its local state in time");
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
             return new ProposalOutcome.Unknown("interrupted");
         } catch (TimeoutException late) {
-            return new ProposalOutcome.Unknown("no answer within " + limit.toMillis() + " ms");
+            return new ProposalOutcome.Unknown("no response within " + limit.toMillis() + " ms");
         } catch (ExecutionException bug) {
             return new ProposalOutcome.Unknown(String.valueOf(bug.getCause()));
         }
     }
 
     /**
-     * False when this node has not applied it in time: whoever decides next would do so on a state from before, while the leader still
-     * answers the node's renewals.
+     * Waits until this node has applied the given index, and returns false on timeout. The next decision would then be
+     * based on stale state, while the leader still confirms the node's renewals.
      */
     private boolean awaitIndex(long index) {
         return threads.await(() -> log.applied().index() >= index, LOOK, limit);

@@ -21,18 +21,26 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What an operator asks of this node's server, one thing at a time. The node's book decides when it is begun; here is who waits for the answer.
- * Owned by the loop thread.
+ * Tracks an operator's request for this node's server, one request at a time. The node's rule table decides when the
+ * request starts, and this class completes the caller's future. Confined to the loop thread.
  */
 final class ServerRequests {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
-    /** The primary lets go of a standby in steps, each of which may have to be repeated. */
+    /**
+     * How long a reinit request may wait to start. The primary removes a synchronous standby in several steps, each of
+     * which may have to be retried.
+     */
     private static final Duration LONGEST_LEAVING = Duration.ofMinutes(1);
 
-    /** A server that is up serves within seconds, unless something has to be mended that takes longer than anybody waits. */
+    /**
+     * How long a restarted server may take to serve clients. This normally takes seconds, unless a repair is needed
+     * that takes longer than any caller waits.
+     */
     private static final Duration LONGEST_RETURN = Duration.ofMinutes(1);
 
-    /** These two limit the time without progress. */
+    /**
+     * How long the checkpoint may go without progress. The limit for the stop also counts only time without progress.
+     */
     private static final Duration CHECKPOINT = Duration.ofMinutes(1);
 
     private static final Duration STOP = Duration.ofMinutes(1);
@@ -58,7 +66,7 @@ final class ServerRequests {
 
     void ask(ServerRequest order, CompletableFuture<ActionResult<List<PendingRestart>>> asked) {
         if (answer.isPresent()) {
-            asked.complete(ActionResult.failed("what was asked of it before is still under way"));
+            asked.complete(ActionResult.failed("a previous request for this server is still in progress"));
             return;
         }
         answer = Optional.of(asked);
@@ -66,20 +74,20 @@ final class ServerRequests {
         waiting.restart();
     }
 
-    /** The same for a restart that is used for something: it runs on the operation thread, between the stop and the start. */
+    /** Requests a restart with a task that runs on the operation thread between the stop and the start. */
     void askRestart(Runnable meanwhile, CompletableFuture<ActionResult<List<PendingRestart>>> asked) {
         boolean isFree = answer.isEmpty();
         ask(ServerRequest.RESTART, asked);
         whileDown = isFree ? meanwhile : whileDown;
     }
 
-    /** The book has come to it. */
+    /** Records that the rule table has started the request. */
     void begun() {
         memory.asked(ServerRequest.NONE);
         waiting.stop();
     }
 
-    /** For the operation thread. */
+    /** Returns the operation that stops the server for a restart. It must run on the operation thread. */
     Supplier<ActionResult<Void>> stopping(PostgresServer server) {
         Runnable meanwhile = whileDown;
         whileDown = () -> {};
@@ -92,7 +100,10 @@ final class ServerRequests {
         };
     }
 
-    /** What does not stop in order is ended: it is to be started again in any case. */
+    /**
+     * Runs a checkpoint and stops the server. A server that does not shut down cleanly is killed, because it will be
+     * restarted anyway.
+     */
     private static ActionResult<Void> stop(PostgresServer server) {
         if (server.checkpoint(CHECKPOINT) instanceof ActionResult.Failed<Void> failed) {
             return failed;
@@ -103,8 +114,9 @@ final class ServerRequests {
     }
 
     /**
-     * Whoever asked for it is told when nothing speaks against it any more. Then a server that does not answer is ended, because it could not
-     * be stopped: nobody needs its data any more.
+     * Returns the operation that clones the primary. For a reinit request, the requester is notified as soon as nothing
+     * prevents the clone. An unresponsive server is killed at that point, because it cannot be stopped and its data is
+     * no longer needed.
      */
     Supplier<ActionResult<Void>> cloning(
             PostgresServer server, Upstream upstream, ServerObservation seen, LoopExecutor wake, Duration limit) {
@@ -121,7 +133,7 @@ final class ServerRequests {
         return () -> server.cloneFrom(upstream, limit, begins);
     }
 
-    /** It has begun, or ended before it had begun. */
+    /** Completes a reinit request when the clone has started, or has failed before it could start. */
     void cloned(ActionResult<Void> result) {
         if (isToBeCloned) {
             isToBeCloned = false;
@@ -132,33 +144,36 @@ final class ServerRequests {
         }
     }
 
-    /** The answer is due when the server is back. */
+    /**
+     * Records the result of the stop. After a successful stop, the request completes when the server is running again.
+     */
     void stopped(ActionResult<Void> result) {
         if (result instanceof ActionResult.Failed<Void> failed) {
-            end(ActionResult.failed("it was not stopped: " + failed.reason()));
+            end(ActionResult.failed("could not stop PostgreSQL: " + failed.reason()));
         } else {
             isComingBack = true;
         }
     }
 
     /**
-     * What was asked for under one primary was found harmless under that one: under another it is not begun any more.
+     * Completes the pending request if it has succeeded, failed or timed out. A request was checked for safety under
+     * one primary, so it is not started after the primary has changed.
      *
-     * @param seen after whatever operation has ended last
-     * @param last epoch that was granted
+     * @param seen an observation taken after the last finished operation
+     * @param last the latest epoch
      */
     void look(ServerObservation seen, Epoch last) {
         boolean isStale =
                 !last.equals(epoch) && waiting.isRunning() && memory.view().order() != ServerRequest.RELOAD;
         epoch = last;
         if (isStale) {
-            end(ActionResult.failed("another primary was chosen before it has come to it"));
+            end(ActionResult.failed("the primary changed before the request could start"));
             return;
         }
         trackReturn(seen);
         Duration limit = memory.view().order() == ServerRequest.REINIT ? LONGEST_LEAVING : LONGEST_WAIT;
         if (waiting.elapsed().compareTo(limit) > 0) {
-            end(ActionResult.failed("it has not come to it within " + limit.toSeconds() + " s" + underWay()));
+            end(ActionResult.failed("the request could not start within " + limit.toSeconds() + " s" + underWay()));
         } else if (isComingBack && isBack(seen)) {
             end(ActionResult.done(List.of()));
         } else if (isComingBack && memory.failure().isPresent()) {
@@ -169,7 +184,10 @@ final class ServerRequests {
         }
     }
 
-    /** A start and a promotion have limits of their own. A standby that is replaying WAL streams only when it has finished. */
+    /**
+     * Tracks how long the restarted server has failed to come back. Starts and promotions are excluded because they
+     * have their own limits, and so is WAL replay, because a standby streams only after it.
+     */
     private void trackReturn(ServerObservation seen) {
         Optional<OperationCode> operation = memory.view().operation().map(Operation::code);
         boolean isStarting = (seen.process() == ServerProcess.DOWN && operation.isPresent())
@@ -187,11 +205,11 @@ final class ServerRequests {
 
     private static String missing(ServerObservation seen) {
         return switch (seen.process()) {
-            case PRIMARY -> "it was started again, and does not let clients in";
-            case IN_RECOVERY -> "it was started again, and does not stream";
-            case SLOW_PRIMARY, SLOW_STANDBY -> "it was started again, and is slow to answer";
-            case REFUSING, REFUSING_PRIMARY -> "it was started again, and refuses the agent";
-            case DOWN, STARTING, UNRESPONSIVE, DISPLACED, FOREIGN -> "it was stopped, and is not up again";
+            case PRIMARY -> "PostgreSQL was restarted, but still does not accept connections";
+            case IN_RECOVERY -> "PostgreSQL was restarted, but is still not streaming";
+            case SLOW_PRIMARY, SLOW_STANDBY -> "PostgreSQL was restarted, but still responds slowly";
+            case REFUSING, REFUSING_PRIMARY -> "PostgreSQL was restarted, but still refuses the agent's connections";
+            case DOWN, STARTING, UNRESPONSIVE, DISPLACED, FOREIGN -> "PostgreSQL was stopped, and is still not running";
         };
     }
 

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the server every so often, at once when asked, and within 40 ms when the postmaster of a primary has gone. Runs the
- * thread {@code server-watch}; what it sees goes to the listener on that thread.
+ * Polls the server on the thread {@code server-watch}: periodically, immediately on request, and within 40 ms after the
+ * postmaster of a primary has exited. The listener receives each observation on that thread.
  */
 final class ServerWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
@@ -34,7 +34,11 @@ final class ServerWatch implements AutoCloseable {
     private volatile boolean isHurried;
     private volatile boolean isClosed;
 
-    /** @param moment is asked before each look; the listener gets its answer with what was seen */
+    /**
+     * Creates the monitor without starting it.
+     *
+     * @param moment read before each poll; its value is passed to the listener with the observation
+     */
     ServerWatch(
             PostgresServer server,
             ServerProcesses processes,
@@ -51,12 +55,12 @@ final class ServerWatch implements AutoCloseable {
         thread.start();
     }
 
-    /** Look now. */
+    /** Requests an immediate poll. */
     void look() {
         asked.release();
     }
 
-    /** A change is awaited: look more often. */
+    /** Enables or disables frequent polling, which is used while a change is expected. */
     void hurry(boolean hurried) {
         boolean isNew = hurried && !isHurried;
         isHurried = hurried;
@@ -65,7 +69,7 @@ final class ServerWatch implements AutoCloseable {
         }
     }
 
-    /** Looks now, and tells nobody yet. */
+    /** Polls the server now, without notifying the listener yet. */
     Taken take() {
         long before = moment.getAsLong();
         return new Taken(server.poll(), before);
@@ -84,7 +88,9 @@ final class ServerWatch implements AutoCloseable {
         }
     }
 
-    /** Nobody waits for the news that a standby has died. */
+    /**
+     * Waits until the next poll is due. A standby's postmaster is checked less often, because its exit is not urgent.
+     */
     private void pause(ServerObservation seen) throws InterruptedException {
         Optional<Long> postmaster = seen.postmaster();
         Duration calm = seen.process() == ServerProcess.IN_RECOVERY ? CALM : DEATH_LOOK;
@@ -95,16 +101,16 @@ final class ServerWatch implements AutoCloseable {
                 return;
             }
             if (postmaster.filter(this::isGone).isPresent()) {
-                LOG.atInfo().addKeyValue("postmaster", postmaster.get()).log("the postmaster has gone");
+                LOG.atInfo().addKeyValue("postmaster", postmaster.get()).log("the postmaster has exited");
                 return;
             }
         }
     }
 
     /**
-     * The next look is due, for who has no thread.
+     * Returns true if the next poll is due. This is for callers that do not use the thread.
      *
-     * @param postmaster that the last look has shown
+     * @param postmaster the pid of the postmaster in the last observation
      */
     boolean isDue(Duration sinceLast, Optional<Long> postmaster) {
         boolean isAsked = asked.drainPermits() > 0;
@@ -115,12 +121,15 @@ final class ServerWatch implements AutoCloseable {
         return sinceLast.compareTo(isHurried ? HURRIED : CALM) >= 0;
     }
 
-    /** Not known is not gone, and must not end this thread: the loop would go on with what it saw last. */
+    /**
+     * Returns true if the postmaster is known to have exited. An error must not terminate this thread, because the loop
+     * would then keep using its last observation.
+     */
     private boolean isGone(long postmaster) {
         try {
             return !processes.isAlive(postmaster);
         } catch (UncheckedIOException notKnown) {
-            LOG.atDebug().setCause(notKnown).log("whether the postmaster lives is not known");
+            LOG.atDebug().setCause(notKnown).log("could not determine whether the postmaster is running");
             return false;
         }
     }
@@ -131,7 +140,7 @@ final class ServerWatch implements AutoCloseable {
         thread.interrupt();
     }
 
-    /** What a look has shown. */
+    /** An observation that has not been delivered to the listener yet. */
     final class Taken {
         private final ServerObservation seen;
         private final long before;

@@ -22,11 +22,17 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a standby does about its primary: follow it, ask it, and replace data that cannot be gone on with. For the loop thread. */
+/**
+ * The actions of a standby towards its primary: following it, querying it, and replacing data that can no longer follow
+ * it. Confined to the loop thread.
+ */
 final class StandbyActions {
     private static final Logger LOG = LoggerFactory.getLogger(StandbyActions.class);
     private static final Duration SHORT = Duration.ofSeconds(10);
-    /** A promise for an election waits no longer for it than for a primary to be missed. */
+    /**
+     * The timeout of a query to the primary. The query must not delay an election promise for longer than it takes to
+     * detect a failed primary.
+     */
     private static final Duration QUESTION = Duration.ofSeconds(3);
 
     private static final Duration STOP = Duration.ofSeconds(30);
@@ -34,7 +40,7 @@ final class StandbyActions {
     static final Operation CLONING = OperationCode.CLONE.named(LegacyText.CLONING);
     private static final Operation REWINDING = OperationCode.REWIND.named(LegacyText.REWINDING);
 
-    /** So often the same good answer was repeated. */
+    /** How often the primary must repeat that streaming should work before the standby is restarted. */
     private static final int IN_VAIN = 1;
 
     /** How long a step of a rewind may go without progress. A broken connection or missing WAL is detected within seconds. */
@@ -63,7 +69,7 @@ final class StandbyActions {
         this.runner = runner;
     }
 
-    /** Runs an operation, and hands its result to who learns from it. */
+    /** Runs an operation and passes its result to a callback. */
     @FunctionalInterface
     interface Runner {
         <T> boolean run(
@@ -74,8 +80,9 @@ final class StandbyActions {
     }
 
     /**
-     * A promise that cannot be read forbids to follow anybody new; the log says that this epoch came after whatever it was.
-     * A receiver that is not cut is left alone: commits may be waiting for it, and to go on with it needs no cut.
+     * Points the standby at the primary. An unreadable promise file forbids following a new primary, but the Raft log
+     * shows that this epoch is later than any promise, so the promise is written again. A WAL receiver that has not
+     * been stopped is left running, because commits may be waiting for it and it can continue without a stop.
      */
     boolean follow(NodeView view) {
         Upstream upstream = Upstream.of(view.state(), view.others());
@@ -93,9 +100,10 @@ final class StandbyActions {
     }
 
     /**
-     * For the operation thread. The promise of a doubt goes further than the epoch, which leaves it as it is.
+     * Stops the WAL receiver, on the operation thread. A promise for a suspicion is stricter than one for the epoch, so
+     * the stop leaves it in place.
      *
-     * @param doubt how often the lease of that epoch has been renewed, if it is doubted
+     * @param doubt the renewal count of that epoch's lease, if the lease is suspected
      */
     ActionResult<WalPosition> cut(Epoch epoch, Optional<Long> doubt) {
         if (doubt.isPresent()
@@ -109,7 +117,7 @@ final class StandbyActions {
     boolean ask(NodeView view) {
         Upstream upstream = Upstream.of(view.state(), view.others());
         if (view.memory().answer().isEmpty()) {
-            // It has streamed since, or its server was changed: what was said before is of another time.
+            // The standby has streamed since, or its server was changed, so the previous response is obsolete.
             lastAnswer = Optional.empty();
             readyInARow = 0;
         }
@@ -140,7 +148,8 @@ final class StandbyActions {
     }
 
     /**
-     * Where nothing speaks against it, what the receiver has been told is put right, such as a password that was changed while it streamed.
+     * Queries the primary. If nothing prevents streaming, this also refreshes the WAL receiver's connection settings,
+     * such as a password that changed while it was streaming.
      */
     private ActionResult<UpstreamAnswer> askedAgain(Upstream upstream, boolean isPointed) {
         ActionResult<UpstreamAnswer> result = server.askUpstream(upstream, QUESTION);
@@ -152,15 +161,16 @@ final class StandbyActions {
     }
 
     /**
-     * The primary would send what this standby lacks, and it does not ask for that: a startup process that has begun to look for a timeline which
-     * came to nothing goes over to no other (rescanLatestTimeLine). It is started again, once in an epoch.
+     * Restarts a standby that does not request WAL although the primary could send it. A startup process that has begun
+     * to search for an abandoned timeline never switches to another one (rescanLatestTimeLine). The restart happens at
+     * most once per epoch.
      */
     private boolean restart(Upstream upstream) {
         restartedIn = Optional.of(upstream.epoch());
         LOG.atWarn()
                 .addKeyValue("node", self)
                 .addKeyValue("upstream", upstream.node())
-                .log("nothing speaks against this standby's streaming, and it does not: its server is started again");
+                .log("restarting the standby: it is not streaming although the primary has the required WAL");
         return runner.run(
                 OperationCode.RESTART_STANDBY.named("restarting a standby"),
                 false,
@@ -168,7 +178,7 @@ final class StandbyActions {
                 result -> {});
     }
 
-    /** What is asked again and again is told once. */
+    /** Records the primary's response, and logs its reason only if that has changed. */
     private void learn(Upstream upstream, UpstreamAnswer answer) {
         memory.told(answer);
         boolean isSame = lastAnswer.equals(Optional.of(answer));
@@ -181,7 +191,7 @@ final class StandbyActions {
                     .addKeyValue("upstream", upstream.node())
                     .addKeyValue("verdict", answer.verdict())
                     .addKeyValue("reason", answer.reason())
-                    .log("this standby does not stream");
+                    .log("this standby is not streaming");
         }
     }
 

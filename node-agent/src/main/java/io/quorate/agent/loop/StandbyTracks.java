@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
-/** For how long each standby of one run of a primary has been connected, moving, and close. Owned by the loop thread. */
+/**
+ * Tracks, for one run of a primary, how long each standby has been disconnected, stalled or caught up. Confined to the
+ * loop thread.
+ */
 final class StandbyTracks {
     private final LongSupplier nanoTime;
     private final Map<NodeId, Track> tracks = new TreeMap<>();
@@ -23,7 +26,11 @@ final class StandbyTracks {
         this.nanoTime = nanoTime;
     }
 
-    /** @param end of the primary's WAL at that look */
+    /**
+     * Updates the timers from an observation of the primary.
+     *
+     * @param end the end of the primary's WAL in that observation
+     */
     void saw(Replication replication, Epoch epoch, Set<NodeId> standbys, Lsn end) {
         for (NodeId node : standbys) {
             Optional<StandbyProgress> progress = replication.standbys().stream()
@@ -37,7 +44,7 @@ final class StandbyTracks {
         return track(node).notConnected.elapsed();
     }
 
-    /** For how long no election could rest on it. */
+    /** Updates and returns how long the node has been unable to give a promise on which an election could rely. */
     Duration unableFor(NodeId node, boolean isUnable) {
         track(node).unable.track(isUnable);
         return track(node).unable.elapsed();

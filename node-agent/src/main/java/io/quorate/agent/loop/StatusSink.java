@@ -6,21 +6,27 @@ import io.quorate.consensus.model.NodeId;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Where the loop leaves what this node says of itself, and finds what the others said. */
+/**
+ * The interface through which the control loop publishes this node's status and reads the statuses of the other nodes.
+ */
 public interface StatusSink {
 
-    /** @param atOnce something has changed that others wait for: send it now */
+    /**
+     * Publishes this node's status.
+     *
+     * @param atOnce whether to send it immediately, because other nodes are waiting for the change
+     */
     void publish(NodeStatus status, boolean atOnce);
 
-    /** What the other nodes said, with ages. */
+    /** Returns the latest status of each other node, with its age. */
     Map<NodeId, SeenStatus> others();
 
     /**
-     * Has the pools of connections keep their clients waiting, because the server is about to stop for this switchover. Waits for their
-     * transactions, some seconds at most; they go on by themselves when it has ended. On the operation thread.
+     * Pauses the connection pools, because the server is about to stop for this switchover. Waits up to a few seconds
+     * for their transactions. The pools resume automatically when the switchover ends. Runs on the operation thread.
      *
-     * @param phase told for whom it waits
-     * @return whether there was a pool, so that time may have passed
+     * @param phase receives a message that names the pools being waited for
+     * @return true if there was a pool, so that time may have passed
      */
     default boolean pausePools(long switchover, Consumer<String> phase) {
         return false;

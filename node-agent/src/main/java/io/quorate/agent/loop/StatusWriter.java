@@ -32,7 +32,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Says what this node is, from what its loop saw. Pure. */
+/** Builds this node's status from the control loop's observations. This class has no side effects. */
 final class StatusWriter {
 
     private final String agentIncarnation;
@@ -41,7 +41,11 @@ final class StatusWriter {
     private final Supplier<Optional<String>> adoptionObstacle;
     private final Function<ClusterSettings, LeaseReport> leaseReport;
 
-    /** @param leaseReport whether a node with PostgreSQL can keep to a lease of these settings */
+    /**
+     * Creates the writer.
+     *
+     * @param leaseReport computes whether a node with PostgreSQL can safely hold a lease with the given settings
+     */
     StatusWriter(
             String agentIncarnation,
             String agentVersion,
@@ -56,10 +60,12 @@ final class StatusWriter {
     }
 
     /**
-     * @param leaseRemaining for how long this node may still write
-     * @param gaveBack epoch that it gave back a moment ago
-     * @param failure why its last operation failed; empty when it did not
-     * @param ofServer what the server's side has to tell
+     * Returns the current status of this node.
+     *
+     * @param leaseRemaining how much longer this node may accept writes
+     * @param gaveBack the epoch whose lease the node recently released after a failure
+     * @param failure why the last operation failed; empty if it succeeded
+     * @param ofServer the problems and notes that the PostgreSQL adapter reports
      */
     NodeStatus write(
             NodeView view,
@@ -114,7 +120,7 @@ final class StatusWriter {
                 ofServer.backups());
     }
 
-    /** Its agent has left its server to an operator. */
+    /** Returns true if the node is in maintenance and its agent has stopped managing the server. */
     private static boolean isLeftAlone(NodeView view, NodeFacts facts) {
         return facts.is(Fact.IN_MAINTENANCE)
                 && facts.standing().isTold()
@@ -125,7 +131,10 @@ final class StatusWriter {
         return view.memory().operation().or(() -> view.memory().putOffHandOver().map(SwitchoverActivity::postponed));
     }
 
-    /** What its agent knows, before what its server complains of; but for a standby to which nothing is missing from outside. */
+    /**
+     * Returns why the server is not working. The agent's own findings take precedence over the server's errors, unless
+     * the primary has reported that nothing prevents this standby from streaming.
+     */
     private static Optional<Remark> cause(NodeView view, Optional<Remark> failure, Remarks ofServer) {
         if (failure.isPresent()) {
             return failure;
@@ -143,7 +152,7 @@ final class StatusWriter {
 
     private static Optional<Boolean> admitsClients(ServerObservation server) {
         return switch (server.process()) {
-            // A primary that refuses the agent goes on serving: whoever sends clients there has to know.
+            // A primary that refuses the agent's connection still serves clients, and load balancers need to know that.
             case PRIMARY, IN_RECOVERY, REFUSING_PRIMARY, SLOW_PRIMARY, SLOW_STANDBY ->
                 Optional.of(server.admitsClients());
             case REFUSING, DOWN, STARTING, UNRESPONSIVE, DISPLACED, FOREIGN -> Optional.empty();
@@ -184,7 +193,8 @@ final class StatusWriter {
         return switch (server.process()) {
             case PRIMARY, REFUSING_PRIMARY, SLOW_PRIMARY -> NodeState.RUNNING;
             case IN_RECOVERY, SLOW_STANDBY -> standbyState(server);
-            // A word of its own would be none to older agents, which then take the whole status for garbled.
+            // Do not add a separate state for this. Older agents would not recognize it, and would reject the whole
+            // status as malformed.
             case REFUSING, STARTING -> NodeState.STARTING;
             case FOREIGN -> NodeState.STOPPED;
             case DOWN, DISPLACED -> operation.isPresent() ? NodeState.STARTING : NodeState.STOPPED;
@@ -192,7 +202,7 @@ final class StatusWriter {
         };
     }
 
-    /** An operation starts, stops or replaces the server. */
+    /** Returns true if an operation is starting, stopping or replacing the server. */
     private static boolean isExpectedToBeSilent(NodeView view) {
         return view.memory().operation().isPresent() && !view.memory().onlyTends();
     }
@@ -212,11 +222,11 @@ final class StatusWriter {
 
     private Optional<Remark> notElectable(NodeView view, Optional<Epoch> gaveBack) {
         if (view.memory().isStopping()) {
-            return Optional.of(ProblemCode.NODE_STOPPING.remark("is being stopped"));
+            return Optional.of(ProblemCode.NODE_STOPPING.remark("the node is being stopped"));
         }
         if (gaveBack.isPresent()) {
             return Optional.of(ProblemCode.LEASE_RETURNED.remark(
-                    "gave back the lease of epoch " + gaveBack.get() + " a moment ago"));
+                    "the node has just released the lease of epoch " + gaveBack.get() + " after a failure"));
         }
         Optional<String> ofAdoption =
                 view.state().systemIdentifier().isEmpty() ? adoptionObstacle.get() : Optional.empty();
@@ -236,21 +246,18 @@ final class StatusWriter {
             notElectable(view, gaveBack).ifPresent(problems::add);
         }
         if (view.server().process() == ServerProcess.UNRESPONSIVE && !isExpectedToBeSilent(view)) {
-            problems.add(ProblemCode.POSTGRES_UNRESPONSIVE.remark("PostgreSQL does not answer"));
+            problems.add(ProblemCode.POSTGRES_UNRESPONSIVE.remark("PostgreSQL is not responding"));
         }
         if (view.server().writesHang()) {
-            problems.add(ProblemCode.DISK_WRITES_HANG.remark("PostgreSQL gets no write onto its disk"));
+            problems.add(ProblemCode.DISK_WRITES_HANG.remark("PostgreSQL cannot write to its disk"));
         }
         view.memory()
                 .cut()
                 .filter(cut -> isPresent(cut, view) && !mayPromise(cut, view))
-                .ifPresent(cut -> problems.add(ProblemCode.TIMELINE_UNKNOWN.remark("its WAL is on timeline "
-                        + cut.position().timeline()
-                        + ", which no promotion of this cluster has opened: no election counts with it, only 'clusterctl failover --to "
-                        + view.self() + "'")));
+                .ifPresent(cut -> problems.add(ProblemCode.TIMELINE_UNKNOWN.remark("the node's WAL is on timeline " + cut.position().timeline() + ", which no promotion in this cluster created: automatic elections ignore the node, and only 'clusterctl failover --to " + view.self() + "' can promote it")));
         if (!view.isCaughtUp()) {
             problems.add(ProblemCode.RAFT_LOG_BEHIND.remark(
-                    "the log has not caught up since the agent started: no majority of the voters is in reach"));
+                    "the Raft log has not caught up since the agent started: a majority of the voters is unreachable"));
         }
         return problems;
     }

@@ -15,9 +15,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Has this node's server stopped for good, as soon as nothing else is under way. Owned by the loop thread. */
+/** Stops this node's server permanently, as soon as no other operation is running. Confined to the loop thread. */
 final class StopActions {
-    /** What may take long, loses nothing when it is broken off, and is begun again by the next agent. */
+    /**
+     * The operations that a stop aborts. They may take long, lose nothing when aborted, and are started again by the
+     * next agent.
+     */
     private static final Set<OperationCode> BROKEN_OFF = Set.of(OperationCode.CLONE, OperationCode.START);
 
     private final NodeParts parts;
@@ -33,8 +36,10 @@ final class StopActions {
     private boolean isDone;
 
     /**
-     * @param statuses of all nodes, this one included
-     * @param stoppedInOrder runs when the server has stopped: the loop may have seen it run a moment ago
+     * Creates the actions.
+     *
+     * @param statuses supplies the statuses of all nodes, including this one
+     * @param stoppedInOrder runs when the server has stopped, because the loop may have observed it running just before
      */
     StopActions(
             NodeParts parts,
@@ -61,7 +66,7 @@ final class StopActions {
                 stoppedInOrder);
     }
 
-    /** Once in an agent's life. */
+    /** Requests the stop. This is called at most once per agent process. */
     void ask(StopOperation.Request asked) {
         request = Optional.of(asked);
         memory.stopping();
@@ -77,7 +82,7 @@ final class StopActions {
         underWay.ifPresent(name -> asked.tell("under way: " + name.text()));
     }
 
-    /** No process of the server is left, and none may be started. */
+    /** Returns true if no server process is left and none may be started. */
     boolean isDone() {
         return isDone;
     }
@@ -96,7 +101,7 @@ final class StopActions {
         });
     }
 
-    /** Where that was cancelled, the server comes back here. */
+    /** Detaches the data directory from the cluster. If the detachment is cancelled, the server restarts in place. */
     boolean giveBack(NodeView view) {
         ClusterRelease release = view.state().release().orElseThrow();
         memory.comesBack();

@@ -32,25 +32,31 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Stops this node's server for good. A primary hands over first, if another node can take over; otherwise it gives the lease back when its
- * server has been shut down in order, and never before. Runs on the operation thread.
+ * Stops this node's server permanently. A primary first switches over if another node can take over. Otherwise it
+ * releases the lease after its server has shut down cleanly, and never before. Runs on the operation thread.
  */
 final class StopOperation {
     private static final Duration END = Duration.ofSeconds(5);
     private static final Duration SHORT = Duration.ofSeconds(10);
-    /** An election and a promotion; who has asked waits for it, and nothing depends on it. */
+    /**
+     * How long to wait for the election and the promotion. Only the requester waits for this, and no decision depends
+     * on it.
+     */
     private static final Duration TAKEOVER = Duration.ofSeconds(10);
-    /** What a primary needs to let go of a standby. */
+    /** How long to wait for the primary to remove this node from its synchronous standbys. */
     private static final Duration LETTING_GO = Duration.ofSeconds(3);
 
-    /** Without an answer in this time there may be none, and the rest of the lease is wanted for an orderly shutdown. */
+    /**
+     * The timeout of the switchover proposal. A response may never come, and the rest of the lease is needed for a
+     * clean shutdown.
+     */
     private static final Duration LONGEST_PROPOSAL = Duration.ofMillis(1500);
 
-    /** Every node reports several times in this time. */
+    /** How long to wait for a standby to report its WAL position. Every node reports several times in this period. */
     private static final Duration REPORT = Duration.ofSeconds(2);
 
     private static final String NO_MAJORITY_LEFT =
-            "the others are no majority without this node: nobody can write until one more is back";
+            "the remaining nodes are not a majority: the cluster cannot accept writes until one more node is back";
 
     private static final Duration LOOK = Duration.ofMillis(5);
 
@@ -63,8 +69,10 @@ final class StopOperation {
     private final Runnable stopped;
 
     /**
-     * @param cluster as this node sees it, itself included
-     * @param stopped runs when the server has stopped: the loop may have seen it run a moment ago
+     * Creates the operation.
+     *
+     * @param cluster this node's view of the cluster, including its own status
+     * @param stopped runs when the server has stopped, because the loop may have observed it running just before
      */
     StopOperation(
             NodeParts parts,
@@ -84,19 +92,21 @@ final class StopOperation {
     }
 
     /**
-     * Fails when a process of the server is left, or that is not known. What is not the cluster's is neither stopped nor fenced.
+     * Stops the server. Fails if a server process is left, or if that cannot be determined. A server that does not
+     * belong to the cluster is neither stopped nor fenced.
      */
     ActionResult<Void> run() {
         if (state().isReleased()) {
-            // Their owner may have started the data. What is still the cluster's is ended when the agent has left.
+            // The cluster is detached, so the owner of the data may have started a server on it. Any server that still
+            // belongs to the cluster is killed after the agent exits.
             return ActionResult.done();
         }
         if (view.server().process() == ServerProcess.FOREIGN) {
             return ActionResult.done();
         }
         if (view.server().process() == ServerProcess.DOWN && !view.server().fenceStands()) {
-            // Nobody has started these data for the cluster yet: the fence would take them over.
-            request.tell("PostgreSQL did not run");
+            // This data directory has never been started for the cluster, and fencing it would take it over.
+            request.tell("PostgreSQL was not running");
             return ActionResult.done();
         }
         boolean wasRunning = !isDown();
@@ -108,9 +118,9 @@ final class StopOperation {
         if (shutDown() instanceof ActionResult.Failed<Void> failed) {
             return ActionResult.failed(failed.reason());
         }
-        request.tell(wasRunning ? "PostgreSQL has stopped" : "PostgreSQL did not run");
+        request.tell(wasRunning ? "PostgreSQL has stopped" : "PostgreSQL was not running");
         if (state().pause().kind() == PauseState.Kind.PAUSED) {
-            request.tell("the cluster is paused: PostgreSQL does not start here again before 'clusterctl resume'");
+            request.tell("the cluster is paused: PostgreSQL will not start on this node again until you run 'clusterctl resume'");
         }
         return parts.server().restoreFence(SHORT);
     }
@@ -149,12 +159,12 @@ final class StopOperation {
                 .run();
         Optional<String> obstacle = obstacle(ended);
         if (obstacle.isPresent()) {
-            request.tell("not handed over to " + to + ": " + obstacle.get());
+            request.tell("could not switch over to " + to + ": " + obstacle.get());
         } else if (parts.threads().await(() -> isPrimary(to), LOOK, TAKEOVER)) {
             Duration took = Duration.ofNanos(parts.nanoTime().getAsLong() - start);
-            request.tell("handed over to " + to + " in " + Wording.seconds(took));
+            request.tell("switched over to " + to + " in " + Wording.seconds(took));
         } else {
-            request.tell("handed over to " + to + ", which is not known to be primary yet");
+            request.tell("switched over to " + to + ", but its promotion is not confirmed yet");
         }
     }
 
@@ -167,7 +177,7 @@ final class StopOperation {
                 : Optional.empty();
     }
 
-    /** An operator was quicker. */
+    /** Returns the switchover from this node that an operator has already requested, if any. */
     private Optional<Switchover> pending() {
         return state().switchover()
                 .filter(asked -> asked.kind() == Switchover.Kind.SWITCHOVER)
@@ -177,11 +187,11 @@ final class StopOperation {
     private Optional<Switchover> begin() {
         Preflight checked = SwitchoverPreflight.check(cluster, Optional.empty());
         if (checked instanceof Preflight.Refused refused) {
-            request.tell("no other node takes over: " + String.join("; ", refused.reasons()));
+            request.tell("no other node can take over: " + String.join("; ", refused.reasons()));
             return Optional.empty();
         }
         if (!isMajorityWithoutThis()) {
-            request.tell("no other node takes over: " + NO_MAJORITY_LEFT);
+            request.tell("no other node can take over: " + NO_MAJORITY_LEFT);
             return Optional.empty();
         }
         Switchover next = new Switchover(
@@ -194,7 +204,7 @@ final class StopOperation {
         ProposalOutcome outcome = hurried.propose(
                 new BeginSwitchover(next.id(), next.kind(), next.from(), next.to(), next.requestedBy()));
         if (!outcome.isApplied()) {
-            request.tell("not handed over to " + next.to() + ": the cluster's log does not take it: " + outcome);
+            request.tell("could not switch over to " + next.to() + ": the request was not applied to the Raft log: " + outcome);
             return Optional.empty();
         }
         return Optional.of(next);
@@ -212,7 +222,10 @@ final class StopOperation {
         return state().primary().map(Promotion::holder).filter(node::equals).isPresent();
     }
 
-    /** A primary whose commits wait for this standby stops doing so when that is about to leave: no client notices. */
+    /**
+     * Waits for the primary to remove this node from its synchronous standbys, so that the stop does not block any
+     * commit.
+     */
     private void awaitLettingGo() {
         boolean isCounted = state().sync()
                 .filter(sync -> sync.members().containsKey(parts.self()))
@@ -232,17 +245,20 @@ final class StopOperation {
                             LOOK,
                             LETTING_GO);
             if (!isLetGo) {
-                request.tell("the primary still counts on this node: its commits may have to wait until this is back");
+                request.tell("this node is still a synchronous standby of the primary: commits may block until it is back");
             }
         }
     }
 
-    /** A server that is down tells where its WAL ends, if it was shut down in order. */
+    /**
+     * Shuts the server down and releases the lease. A server that is already down still shows where its WAL ends, if it
+     * was shut down cleanly.
+     */
     private ActionResult<Void> shutDown() {
         boolean isDown = isDown();
         if (view.server().process().isPrimary() && !isDown) {
             phase.accept(OperationCode.STOP.named("stopping the node: checkpoint"));
-            // One that fails makes the shutdown longer, and no less orderly.
+            // A failed checkpoint only makes the shutdown take longer. The shutdown is still clean.
             StopLimit limit = request.limits().checkpoint();
             ActionResult<Void> unused = parts.server().checkpoint(limit.time(), limit.start(parts.nanoTime()));
         }
@@ -253,30 +269,33 @@ final class StopOperation {
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
             return isDown ? ActionResult.done() : end(failed.reason());
         }
-        // Standbys receive the rest until then: with the release they stop receiving.
+        // Standbys keep receiving the remaining WAL until this returns. They stop receiving when the lease is released.
         ActionResult<WalPosition> unused = parts.server().stopFast(END);
         if (!isDown()) {
-            return end("processes are left");
+            return end("some processes are still running");
         }
         WalPosition end = ((ActionResult.Done<WalPosition>) stop).value();
         release(end);
         return ActionResult.done();
     }
 
-    /** As a rule would end it. The lease is not given back for that: it runs out. */
+    /**
+     * Kills the server, as the END_AT_ONCE action does. The lease is not released in this case, and expires instead.
+     */
     private ActionResult<Void> end(String reason) {
         boolean isGone = parts.server().endAtOnce(END);
         stopped.run();
         if (!isGone) {
-            return ActionResult.failed("PostgreSQL does not end: " + reason);
+            return ActionResult.failed("could not kill PostgreSQL: " + reason);
         }
-        request.tell("PostgreSQL did not stop in order, and was ended; its next start recovers it: " + reason);
+        request.tell("PostgreSQL did not shut down cleanly and was killed, so its next start will perform crash recovery: " + reason);
         return ActionResult.done();
     }
 
     /**
-     * Of a primary's WAL, and said by a node that could take over. Told to the log, this proves that whoever holds it lacks nothing, and keeps
-     * everybody else from being chosen.
+     * Returns true if a node that could take over reports that it has all of this primary's WAL. Recording that
+     * position in the Raft log proves that a node which has it lacks nothing, and prevents the election of any other
+     * node.
      */
     private boolean isHeldElsewhere(WalPosition end) {
         return view.server().process().isPrimary()
@@ -299,7 +318,12 @@ final class StopOperation {
                         && status.notElectable().isEmpty());
     }
 
-    /** @param end of the WAL: unless somebody else holds it, the record of the epoch tells what was acknowledged */
+    /**
+     * Releases the lease if this node still holds it.
+     *
+     * @param end the end of the WAL. It is recorded only if another node has it; otherwise the epoch's record of
+     *     synchronous standbys determines what was acknowledged
+     */
     private void release(WalPosition end) {
         Epoch epoch = view.state().lastEpoch();
         if (state().lease().filter(lease -> lease.isHeldBy(parts.self(), epoch)).isEmpty()) {
@@ -308,18 +332,18 @@ final class StopOperation {
         ProposalOutcome outcome = new FinalRelease(parts, proposals, epoch)
                 .send(Optional.of(end).filter(this::isHeldElsewhere), Optional.empty(), "the node was stopped");
         String otherwise = state().release().isPresent()
-                ? "the cluster is being released: that goes on when this agent is started again, unless 'clusterctl detach --cancel' ends it"
-                : "whether the lease was given back is not known; it runs out by itself";
-        request.tell(outcome.isApplied() ? "the lease was given back" : otherwise);
+                ? "the cluster is being detached, which continues when this agent is started again, unless you run 'clusterctl detach --cancel'"
+                : "could not confirm that the lease was released; it will expire on its own";
+        request.tell(outcome.isApplied() ? "the lease was released" : otherwise);
     }
 
     /**
-     * Somebody has this node's server stopped for good.
+     * A request to stop this node's server permanently.
      *
-     * @param since runs since that was asked
-     * @param limit for the server to end in order
-     * @param news gets what happens, in words for people; from any thread
-     * @param answer completes when no process of the server is left
+     * @param since measures the time since the request
+     * @param limit the time limit for the clean shutdown
+     * @param news receives progress messages for the operator, on any thread
+     * @param answer completes when no server process is left
      */
     record Request(Stopwatch since, StopLimit limit, Consumer<String> news, CompletableFuture<Void> answer) {
         private static final Duration LEAST = Duration.ofSeconds(1);
@@ -328,7 +352,9 @@ final class StopOperation {
             news.accept(what);
         }
 
-        /** Half of the time is for what goes on while clients write, and the other for the shutdown. */
+        /**
+         * Splits the time limit: half for the steps during which clients can still write, and half for the shutdown.
+         */
         Limits limits() {
             Duration half = limit.time().dividedBy(2);
             return new Limits(leftOf(half), new StopLimit(half, limit.isFixed()));
@@ -338,7 +364,10 @@ final class StopOperation {
             return leftOf(limit.time());
         }
 
-        /** Returns at least a second. A limit on the time without progress is not used up by earlier steps. */
+        /**
+         * Returns what remains of the given time, and at least a second. A limit on the time without progress is not
+         * used up by earlier steps.
+         */
         private StopLimit leftOf(Duration time) {
             Duration left = limit.isFixed() ? time.minus(since.elapsed()) : time;
             return new StopLimit(left.compareTo(LEAST) < 0 ? LEAST : left, limit.isFixed());

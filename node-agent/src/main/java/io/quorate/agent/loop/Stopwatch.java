@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
-/** A stopwatch on the monotonic clock: how long something has been so. Not thread-safe. */
+/** Measures on the monotonic clock how long a condition has held. Not thread-safe. */
 final class Stopwatch {
     private final LongSupplier nanoTime;
     private OptionalLong start = OptionalLong.empty();
@@ -13,12 +13,12 @@ final class Stopwatch {
         this.nanoTime = nanoTime;
     }
 
-    /** Starts now, also when it runs already. */
+    /** Starts timing from now, even if the stopwatch is already running. */
     void restart() {
         start = OptionalLong.of(nanoTime.getAsLong());
     }
 
-    /** Runs on while the condition holds, and is zero while it does not. */
+    /** Keeps the stopwatch running while the condition holds, and resets it when the condition does not. */
     void track(boolean holds) {
         if (!holds) {
             start = OptionalLong.empty();
@@ -35,7 +35,7 @@ final class Stopwatch {
         return start.isPresent();
     }
 
-    /** Zero when it does not run. */
+    /** Returns the elapsed time, or zero if the stopwatch is not running. */
     Duration elapsed() {
         return start.isPresent() ? Duration.ofNanos(nanoTime.getAsLong() - start.getAsLong()) : Duration.ZERO;
     }

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes one step towards the standbys that commits should wait for. A command whose outcome is not known is proposed again, and
- * nothing else is done, until it is settled: applied late, after a later step, it would break what the steps rely on. Its revision
- * lets only one of the copies apply. Runs on the operation thread.
+ * Performs one step towards the desired set of synchronous standbys, on the operation thread. A command with an unknown
+ * outcome is proposed again until its outcome is known, and nothing else is done meanwhile. If it were applied late,
+ * after a later step, it would violate the invariant of the steps. Its revision ensures that only one copy is applied.
  */
 public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOperation.End>> {
     private static final Logger LOG = LoggerFactory.getLogger(SyncOperation.class);
@@ -35,7 +35,11 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
     private final Epoch epoch;
     private final Optional<ClusterCommand> unsettled;
 
-    /** @param unsettled a command that was proposed before and may still be applied */
+    /**
+     * Creates the operation.
+     *
+     * @param unsettled an earlier command that may still be applied
+     */
     SyncOperation(
             NodeParts parts,
             SeenProposals proposals,
@@ -50,18 +54,18 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
         this.unsettled = unsettled;
     }
 
-    /** How a step ended. */
+    /** The outcome of a step. */
     sealed interface End {
-        /** The set is in force; what was acknowledged under an older one lies before the position. */
+        /** The set is in effect. All commits that were acknowledged under an older set precede the given position. */
         record Applied(SyncSet set, Lsn from) implements End {}
 
-        /** The log has taken the command, or has a later one. */
+        /** The Raft log has applied the command, or contains a later one. */
         record Settled() implements End {}
 
-        /** The log has refused the command as it is, and would again. */
+        /** The Raft log has rejected the command, and would reject it again. */
         record Refused() implements End {}
 
-        /** The command may still be applied. */
+        /** The outcome is unknown, and the command may still be applied. */
         record NotKnown(ClusterCommand command) implements End {}
     }
 
@@ -101,7 +105,7 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
         return incarnation.isPresent()
                 ? propose(new EstablishEpoch(
                         self(), epoch, incarnation.get(), establish.standbys(), establish.acknowledgements()))
-                : ActionResult.failed("which life of its data directory this is, is not known");
+                : ActionResult.failed("the incarnation of the data directory is unknown");
     }
 
     private NodeId self() {
@@ -117,7 +121,7 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
                         .addKeyValue("node", self())
                         .addKeyValue("epoch", epoch)
                         .addKeyValue("rejection", refused.rejection())
-                        .log("a change of the standbys that count was refused");
+                        .log("a change of the synchronous standbys was rejected");
                 boolean isSafetyAmiss = refused.rejection().code() == Rejection.Code.QUORUM_NOT_SAFE;
                 return ActionResult.done(isSafetyAmiss ? new End.Refused() : new End.Settled());
             }
@@ -128,6 +132,6 @@ public final class SyncOperation implements SyncStep.Handler<ActionResult<SyncOp
         }
         return isPerhapsSubmitted
                 ? ActionResult.done(new End.NotKnown(command))
-                : ActionResult.failed("no leader of the log took the change of the standbys that count");
+                : ActionResult.failed("could not submit the change of the synchronous standbys to a Raft leader");
     }
 }

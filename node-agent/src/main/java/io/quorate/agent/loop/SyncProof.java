@@ -9,17 +9,22 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What is proven to be in force in PostgreSQL.
+ * A set of synchronous standbys that is verified to be in effect in PostgreSQL.
  *
- * @param from the end of the WAL before which an older set may have acknowledged
- * @param lives of the data directories of those who are listed, as far as they were heard before
+ * @param from the WAL position before which commits may have been acknowledged under an older set
+ * @param lives the data directory incarnations of the listed standbys, as far as they were reported before the
+ *     verification
  */
 record SyncProof(SyncSet set, Lsn from, Map<NodeId, Incarnation> lives) {
     SyncProof {
         lives = Map.copyOf(lives);
     }
 
-    /** @param before what the others said of themselves before it was proven */
+    /**
+     * Returns the verification of the given set.
+     *
+     * @param before the statuses of the other nodes from before the verification
+     */
     static SyncProof of(SyncSet set, Lsn from, Map<NodeId, SeenStatus> before) {
         Map<NodeId, Incarnation> lives = new TreeMap<>();
         set.standbys()
@@ -31,7 +36,10 @@ record SyncProof(SyncSet set, Lsn from, Map<NodeId, Incarnation> lives) {
         return new SyncProof(set, end, lives);
     }
 
-    /** Who is listed still has the data directory that it had before the proof; who was not heard then has none to go by. */
+    /**
+     * Returns true if every listed standby still reports the data directory incarnation that it had before the
+     * verification. A standby that had reported none by then cannot match.
+     */
     boolean isAliveAsProven(Map<NodeId, SeenStatus> others) {
         return set.standbys().stream()
                 .allMatch(node -> HeardStandbys.incarnation(node, others)

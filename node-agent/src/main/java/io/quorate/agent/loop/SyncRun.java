@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** One server process as primary of one epoch, and what is proven of it. Owned by the loop thread. */
+/**
+ * The synchronous replication state of one server process while it is the primary in one epoch. Confined to the loop
+ * thread.
+ */
 final class SyncRun {
     private final long postmaster;
     private final Epoch epoch;
@@ -22,8 +25,11 @@ final class SyncRun {
     private boolean wasOpen;
 
     /**
-     * @param recovered whatever the server recovered lies before it
-     * @param mayBeOvertaken a record that was proposed by an earlier agent, or before a restart, may still be applied
+     * Creates the state for a newly observed primary.
+     *
+     * @param recovered a WAL position after everything that the server recovered
+     * @param mayBeOvertaken whether a record that was proposed by a previous agent, or before a restart, may still be
+     *     applied
      */
     SyncRun(
             long postmaster,
@@ -46,17 +52,20 @@ final class SyncRun {
         proof = Optional.of(proven);
     }
 
-    /** Which set is in force is not known. */
+    /** Discards the verification, because it is unknown which set is in effect. */
     void doubt() {
         proof = Optional.empty();
     }
 
-    /** The log has a later record than all that were proposed before, or the lease is gone. */
+    /**
+     * Records that no earlier proposal can be applied any more, because the Raft log has a later record or the lease is
+     * lost.
+     */
     void settled() {
         mayBeOvertaken = false;
     }
 
-    /** Clients get in, or did before they were kept out. */
+    /** Records that the server has admitted clients. This remains true if it refuses them later. */
     void opened() {
         wasOpen = true;
     }
@@ -79,7 +88,9 @@ final class SyncRun {
                 .isPresent();
     }
 
-    /** Whoever has confirmed all before it has what any older set may have acknowledged. */
+    /**
+     * Returns the position that a standby must confirm to have every commit that an older set may have acknowledged.
+     */
     Lsn provenFrom() {
         return proof.map(SyncProof::from).orElse(recovered);
     }
@@ -96,7 +107,7 @@ final class SyncRun {
         return tracks;
     }
 
-    /** Since the first look that showed it. */
+    /** Returns the time since this server process was first observed. */
     Duration age() {
         return since.elapsed();
     }

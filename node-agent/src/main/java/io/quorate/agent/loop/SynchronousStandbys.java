@@ -31,14 +31,18 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
- * What a primary knows of its standbys: for how long each has been there, what is proven to be in force in PostgreSQL, and since which
- * end of the WAL. Out of that come the wish and the next step ({@link StandbySelection}, {@link SyncPlan}). Owned by the loop thread.
+ * Tracks a primary's standbys: how long each has been connected, which synchronous set is verified to be in effect in
+ * PostgreSQL, and from which WAL position. From this it derives the desired set ({@link StandbySelection}) and the next
+ * step ({@link SyncPlan}). Confined to the loop thread.
  */
 final class SynchronousStandbys {
-    /** An agent that is being restarted is back by then. */
+    /**
+     * How long a standby's agent may be silent before elections cannot rely on it. A restarting agent is back within
+     * this time.
+     */
     private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
 
-    /** How long the primary counts as overloaded after a late answer. */
+    /** How long the primary counts as overloaded after a late response. */
     private static final Duration OVERLOAD = Duration.ofSeconds(10);
 
     private final NodeId self;
@@ -46,7 +50,10 @@ final class SynchronousStandbys {
     private final LongSupplier nanoTime;
     private Optional<SyncRun> current = Optional.empty();
     private Optional<SyncProof> promoted = Optional.empty();
-    /** What is unsettled belongs to this epoch; a server that is restarted within it does not settle anything. */
+    /**
+     * The epoch to which an unsettled command belongs. Restarting the server within that epoch does not settle the
+     * command.
+     */
     private Optional<Epoch> servedEpoch = Optional.empty();
 
     private Optional<ClusterCommand> unsettled = Optional.empty();
@@ -58,9 +65,9 @@ final class SynchronousStandbys {
     }
 
     /**
-     * A promotion has ended well: this set is in force in the server that the next look shows.
+     * Records a successful promotion. The given set is in effect in the server that the next observation shows.
      *
-     * @param before what the others said of themselves before it began
+     * @param before the statuses of the other nodes from before the promotion
      */
     void promoted(SyncSet set, Map<NodeId, SeenStatus> before) {
         promoted = Optional.of(SyncProof.of(set, new Lsn(0), before));
@@ -68,30 +75,39 @@ final class SynchronousStandbys {
     }
 
     /**
-     * This set is in force; all that was acknowledged under an older one lies before {@code from}.
+     * Records that the set is in effect, and that all commits acknowledged under an older set precede {@code from}.
      *
-     * @param before what the others said of themselves before that was proven
+     * @param before the statuses of the other nodes from before the verification
      */
     void applied(SyncSet set, Lsn from, Map<NodeId, SeenStatus> before) {
         current.ifPresent(run -> run.prove(SyncProof.of(set, from, before)));
     }
 
-    /** A change of the set has failed: which one is in force is not known. */
+    /** Records that a change of the set has failed, so it is unknown which set is in effect. */
     void doubt() {
         current.ifPresent(SyncRun::doubt);
     }
 
-    /** A command about the standbys that may still be applied; nothing else is done about them until it is settled. */
+    /**
+     * Returns a command about the standbys that may still be applied. No other change is made until its outcome is
+     * known.
+     */
     Optional<ClusterCommand> unsettled() {
         return unsettled;
     }
 
-    /** The log has refused it without a later record: it can do no harm any more, others that were proposed before it may. */
+    /**
+     * Records that the Raft log rejected the command and has no later record. This command can no longer be applied,
+     * but earlier proposals still can.
+     */
     void refused() {
         unsettled = Optional.empty();
     }
 
-    /** The log has a later record than all that were proposed before, or the lease is gone. */
+    /**
+     * Records that no earlier proposal can be applied any more, because the Raft log has a later record or the lease is
+     * lost.
+     */
     void settled() {
         unsettled = Optional.empty();
         current.ifPresent(SyncRun::settled);
@@ -111,33 +127,37 @@ final class SynchronousStandbys {
                 current = Optional.empty();
             }
             if (seen.process() == ServerProcess.DOWN) {
-                // What a promotion has proved holds for the server that was promoted, not for one started later.
+                // The verification from a promotion applies only to the promoted server process, not to one that starts
+                // later.
                 promoted = Optional.empty();
             }
             return;
         }
         long postmaster = seen.postmaster().get();
         if (current.filter(run -> run.isOf(postmaster, seen.epoch())).isEmpty()) {
-            // The first look after a promotion: whatever the server recovered lies before the end that it shows now.
+            // This is the first observation after a promotion. All recovered WAL precedes the position that it shows.
             Optional<SyncProof> proof = promoted.map(known -> known.startingAt(end.get()));
             if (!servedEpoch.equals(Optional.of(seen.epoch()))) {
                 unsettled = Optional.empty();
             }
             servedEpoch = Optional.of(seen.epoch());
-            // No record can have been proposed in an epoch that this agent has just been promoted in and nobody has
-            // established.
+            // No record can be pending in an epoch in which this agent has just promoted the server and that is not
+            // established yet.
             boolean isFirstOfEpoch = proof.isPresent() && state.established().isEmpty();
             current = Optional.of(new SyncRun(postmaster, seen.epoch(), end.get(), proof, !isFirstOfEpoch, nanoTime));
         }
         promoted = Optional.empty();
         if (seen.admitsClients() && state.settings().eagerFailover()) {
-            // Standbys that are away for a doubt get the time that they always get, also while clients are kept out.
+            // Standbys that disconnect during a suspicion get their usual grace period, even while clients are refused.
             current.get().opened();
         }
         current.get().tracks().saw(seen.replication(), seen.epoch(), HeardStandbys.of(state, self), end.get());
     }
 
-    /** The next step, and whether clients may be admitted; nothing while this node is not primary in the lease's epoch. */
+    /**
+     * Returns the next step, and whether clients may be admitted. There is no work unless this node is the primary in
+     * the epoch of the lease.
+     */
     SyncWork work(NodeView node) {
         ClusterState state = node.state();
         ServerObservation seen = node.server();
@@ -151,7 +171,7 @@ final class SynchronousStandbys {
             return SyncWork.NONE;
         }
         if (configured.isEmpty()) {
-            // Somebody else has set it: nothing of what it lets pass is relied on.
+            // The setting was changed outside the agent, so no commit that it acknowledges can be relied on.
             return new SyncWork(new SyncStep.Apply(SyncSet.BLOCKED), unsettled.isPresent(), false);
         }
         SyncRun run = current.get();
@@ -175,14 +195,17 @@ final class SynchronousStandbys {
                 : work;
     }
 
-    /** An earlier agent of this node may have proposed something that is still to come: written once more, the record refuses it. */
+    /**
+     * Returns a step that writes the current record again. A previous agent of this node may have a proposal in flight,
+     * which the new revision then rejects.
+     */
     private static SyncStep asItIs(SyncReplication record) {
         return new SyncStep.Record(record.members(), record.promises());
     }
 
     /**
-     * What is in force needs a proof only when something is to be changed, clients' admission included: an agent that was restarted
-     * leaves all as it is.
+     * Returns the next step. The set in effect is verified only before something changes, including the admission of
+     * clients, so a restarted agent leaves everything as it is.
      */
     private static SyncStep step(SyncView view, boolean admitsClients) {
         if (!view.isProven() && SyncPlan.next(view.asProven()) instanceof SyncStep.Keep keep) {
@@ -218,7 +241,10 @@ final class SynchronousStandbys {
                 state.settings().acknowledgements());
     }
 
-    /** Empty while a server that clients are not let in to yet waits for standbys that are about to come. */
+    /**
+     * Returns the desired synchronous standbys, or empty while a server that has not admitted clients yet is waiting
+     * for expected standbys.
+     */
     private Optional<Map<NodeId, Incarnation>> wish(
             SyncRun run, ServerObservation seen, SyncSet configured, List<SeenStandby> standbys, HeardStandbys heard) {
         ClusterState state = heard.state();
@@ -233,7 +259,7 @@ final class SynchronousStandbys {
         int acknowledgements = state.settings().acknowledgements();
         Optional<Map<NodeId, Incarnation>> gathered =
                 StandbySelection.gathering(standbys, expected, acknowledgements, run.age());
-        // Those who are about to come may count from the beginning: then the set need not be changed when they do.
+        // Include the expected standbys from the start, so that the set need not change when they connect.
         return gathered.map(
                 there -> there.size() >= acknowledgements ? withExpected(there, configured, expected, heard) : there);
     }
@@ -241,8 +267,8 @@ final class SynchronousStandbys {
     private static Map<NodeId, Incarnation> withExpected(
             Map<NodeId, Incarnation> there, SyncSet configured, Set<NodeId> expected, HeardStandbys heard) {
         Map<NodeId, Incarnation> all = new TreeMap<>(there);
-        // Another set ends every walsender while clients wait. Who is not needed for now comes in later, like any
-        // newcomer.
+        // Changing the set terminates every WAL sender while clients wait. A standby that is not needed now is added
+        // later, in the usual way.
         if (there.keySet().stream().filter(configured.standbys()::contains).count()
                 >= heard.state().settings().acknowledgements()) {
             all.keySet().retainAll(configured.standbys());
@@ -260,7 +286,8 @@ final class SynchronousStandbys {
         boolean isOverloaded = sinceSlow.isRunning() && sinceSlow.elapsed().compareTo(OVERLOAD) < 0;
         List<SeenStandby> standbys = new ArrayList<>();
         for (NodeId node : heard.all()) {
-            // Who cannot be heard keeps the life that it is recorded with: its walsender tells whether it is there.
+            // A standby whose agent is silent keeps its recorded incarnation. Its WAL sender shows whether it is
+            // connected.
             Optional<Incarnation> life = heard.incarnation(node).or(() -> Optional.ofNullable(recorded.get(node)));
             if (life.isEmpty()) {
                 continue;
@@ -281,8 +308,9 @@ final class SynchronousStandbys {
     }
 
     /**
-     * What a promotion has PostgreSQL wait for: in an epoch that is established, what its record allows; else those who are about to
-     * come. Nothing is acknowledged before the epoch is established and clients are admitted.
+     * Returns the synchronous set for a promotion: the set that the record allows in an established epoch, and
+     * otherwise the expected standbys. No commit is acknowledged before the epoch is established and clients are
+     * admitted.
      */
     SyncSet forPromotion(ClusterState state, Map<NodeId, SeenStatus> others) {
         Optional<SyncReplication> established = state.established();

@@ -1,8 +1,10 @@
 /**
- * Observe, decide, act. One thread owns the agent's state ({@link io.quorate.agent.loop.AgentLoop}); the others hand it values.
+ * The control loop, which observes, decides and acts. One thread owns the agent's state
+ * ({@link io.quorate.agent.loop.AgentLoop}), and other threads pass values to it.
  *
- * <p>No policy here: what is to be done comes from {@link io.quorate.agent.decision}. Long operations run one at a time on a thread
- * of their own; ending PostgreSQL runs on another, so that nothing can stand in its way. Start reading at {@code AgentLoop#turn}.
+ * <p>This package contains no policy: decisions come from {@link io.quorate.agent.decision}. Long operations run one at
+ * a time on a separate thread. Killing PostgreSQL runs on yet another thread, so that nothing can delay it. Start
+ * reading at {@code AgentLoop#iterate}.
  */
 @NullMarked
 package io.quorate.agent.loop;

@@ -27,9 +27,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Tells what the loop says of this node to all that lead clients to it, too: pools, load balancers, the operator's hook. Serves the page. */
+/**
+ * Forwards the node status from the control loop to everything that routes clients: connection pools, load balancers
+ * and the operator's role-change hook. This class also serves the status page.
+ */
 public final class ClientSide implements StatusSink, AutoCloseable {
-    /** Whoever has stopped the node waits for it. */
+    /** The timeout for the last call of the role-change hook. The command that stops the node waits for this call. */
     private static final Duration LONGEST_LAST_CALL = Duration.ofSeconds(10);
 
     private final AgentConfig config;
@@ -40,7 +43,7 @@ public final class ClientSide implements StatusSink, AutoCloseable {
     private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
     private volatile Optional<Page> page = Optional.empty();
 
-    /** Owned by the loop thread. */
+    /** The last published status. Only the control loop thread accesses this field. */
     private Optional<NodeStatus> last = Optional.empty();
 
     public ClientSide(AgentConfig config, ClusterLog log, StatusSink agents, Journal journal) {
@@ -60,8 +63,10 @@ public final class ClientSide implements StatusSink, AutoCloseable {
     }
 
     /**
-     * @param snapshots makes one for each thread that asks
-     * @return what ends the listening, before the loop ends
+     * Starts the HTTP listeners.
+     *
+     * @param snapshots creates a snapshot supplier for each listener thread
+     * @return a handle that stops the listeners; it is closed before the control loop stops
      */
     public AutoCloseable listen(Supplier<NodeSnapshots> snapshots, ApiIdentity identity, ClusterViews views)
             throws ListenException {
@@ -106,7 +111,10 @@ public final class ClientSide implements StatusSink, AutoCloseable {
         return pools.pause(switchover, phase);
     }
 
-    /** The node's server has stopped for good. The agent still takes part while the hook is told. */
+    /**
+     * Calls the role-change hook for the last time, after the node's server has been stopped. The agent remains in the
+     * Raft group while the hook runs.
+     */
     public void serverStopped() throws InterruptedException {
         if (hook.isPresent()) {
             hook.get().awaitLastCall(log.applied().state().lastEpoch(), LONGEST_LAST_CALL);

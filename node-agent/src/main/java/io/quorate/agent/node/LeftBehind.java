@@ -7,9 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fences this node when it meets another group of its cluster, for good when that is one of a later recovery: PostgreSQL first, then
- * the word on the disk that keeps every later start out of the group that is over, then the agent. Whatever is broken off is done again:
- * the next start meets the same group. Thread-safe.
+ * Fences this node when it contacts a different Raft group of the same cluster. If that group comes from a later quorum
+ * recovery, the fence is permanent: this class kills PostgreSQL, writes a marker file that keeps later starts out of
+ * the obsolete group, and then stops the agent. An interrupted sequence is repeated, because the next start contacts
+ * the same group again. This class is thread-safe.
  */
 public final class LeftBehind {
     private static final Logger LOG = LoggerFactory.getLogger(LeftBehind.class);
@@ -25,8 +26,10 @@ public final class LeftBehind {
     }
 
     /**
-     * @param newEndServer ends PostgreSQL, for the rest of this agent's life
-     * @param newLeave ends the agent
+     * Sets the fencing actions, and runs them immediately if another Raft group has already been seen.
+     *
+     * @param newEndServer kills PostgreSQL and keeps it down for as long as this agent runs
+     * @param newLeave makes the agent exit
      */
     public synchronized void fenceWith(Runnable newEndServer, Consumer<String> newLeave) {
         endServer = newEndServer;
@@ -42,26 +45,28 @@ public final class LeftBehind {
             return;
         }
         met = recovery;
-        reason = "the quorum of this cluster was recovered without this node (recovery " + recovery + ")";
+        reason = "the cluster's quorum was recovered without this node (recovery " + recovery + ")";
         endServer.run();
         try {
             files.writeLeftBehindBy(recovery);
         } catch (IOException e) {
-            // It is met again after the next start.
+            // The next start will contact the newer group again and retry.
             LOG.atError()
                     .setCause(e)
                     .addKeyValue("recovery", recovery)
-                    .log("that this node was left behind could not be written down");
+                    .log("could not write the marker that a quorum recovery has excluded this node");
         }
         leave.accept(reason);
     }
 
-    /** @param order the other one */
+    /**
+     * Fences this node because a peer belongs to a group that was created by a conflicting recovery plan.
+     *
+     * @param order the ID of the peer's recovery plan
+     */
     public synchronized void torn(String order) {
         if (reason.isEmpty()) {
-            reason = "two orders of recovery were given, and each made a group: this node was given another one than "
-                    + order
-                    + ". Stop the agents of all survivors; the next recovery has to count those as lost that were given the other one";
+            reason = "two conflicting quorum recovery plans each created a Raft group: a peer follows plan " + order + ", but this node follows another. Stop the agents on all surviving nodes, then run a new recovery that lists the nodes with the other plan as lost";
             endServer.run();
             leave.accept(reason);
         }

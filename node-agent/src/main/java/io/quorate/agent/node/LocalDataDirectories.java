@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Hands what the commands ask about a data directory to the PostgreSQL adapter. */
+/** Implements the data directory operations of the command line by delegating to the PostgreSQL adapter. */
 public final class LocalDataDirectories implements DataDirectoryWork {
     private static final Duration LIMIT = Duration.ofMinutes(1);
 
@@ -45,8 +45,8 @@ public final class LocalDataDirectories implements DataDirectoryWork {
         List<String> lines = new ArrayList<>();
         report.refusals().forEach(text -> lines.add("refused: " + text));
         report.warnings().forEach(text -> lines.add("warning: " + text));
-        report.shared().forEach(text -> lines.add("comes to all nodes: " + text));
-        report.left().forEach(text -> lines.add("stays behind: " + text));
+        report.shared().forEach(text -> lines.add("will apply to all nodes: " + text));
+        report.left().forEach(text -> lines.add("will not be applied to other nodes: " + text));
         report.changes().forEach(text -> lines.add("will change: " + text));
         return new Report(report.isAllowed(), lines);
     }
@@ -71,15 +71,15 @@ public final class LocalDataDirectories implements DataDirectoryWork {
     @Override
     public Report restore(AgentConfig config, RestorePoint point, Consumer<String> news) throws InterruptedException {
         if (config.postgres().isEmpty()) {
-            return refused(config.node() + " is a witness: it has no data");
+            return refused(config.node() + " is a witness and has no data directory");
         }
         try {
             if (!FoundingProcess.mayFound(config, true)) {
                 return refused(
-                        "this node belongs to a cluster already: 'clusterctl restore' takes that back to an earlier state");
+                        "this node already belongs to a cluster: use 'clusterctl restore' for a point-in-time recovery of that cluster");
             }
         } catch (IOException notKnown) {
-            return refused("whether this node belongs to a cluster is not known: " + notKnown.getMessage());
+            return refused("could not determine whether this node belongs to a cluster: " + notKnown.getMessage());
         }
         return report(new FreshRestore(config.toServerSettings(), ServerAccount.ofAgent(), point).run(news));
     }
@@ -89,27 +89,27 @@ public final class LocalDataDirectories implements DataDirectoryWork {
         return withoutAgent(config, data -> data.undo(LIMIT));
     }
 
-    /** None can begin meanwhile. */
+    /** Runs the operation if no agent is running, and holds the agent lock so that no agent can start meanwhile. */
     private static Report withoutAgent(AgentConfig config, Function<ReleaseData, ActionResult<List<String>>> work) {
         try {
             Optional<AgentLock> alone = AgentLock.keepOut(config.directories().state());
             if (alone.isEmpty()) {
-                return refused("an agent of " + config.node() + " runs: stop it first");
+                return refused("an agent is running for node " + config.node() + ": stop the agent first");
             }
             try {
-                // Those of the first release know no other lock than their log's.
+                // Agents of the first Quorate version hold only the lock of their Raft log.
                 return new RecoveryWork(config).isAgentRunning()
-                        ? refused("an agent of " + config.node() + " runs: stop it first")
+                        ? refused("an agent is running for node " + config.node() + ": stop the agent first")
                         : report(work.apply(releaseData(config)));
             } finally {
                 alone.get().close();
             }
         } catch (IOException | RecoveryRefusal notKnown) {
-            return refused("whether an agent runs is not known: " + notKnown.getMessage());
+            return refused("could not determine whether an agent is running: " + notKnown.getMessage());
         }
     }
 
-    /** For who keeps agents out. */
+    /** Returns the operation that detaches the data directory. The caller must hold the agent lock. */
     static ReleaseData releaseData(AgentConfig config) {
         Path data = config.toServerSettings().data();
         Path lease = config.directories().lease();
@@ -117,7 +117,7 @@ public final class LocalDataDirectories implements DataDirectoryWork {
         return new ReleaseData(
                 config.toServerSettings(),
                 ServerAccount.ofAgent(),
-                // Also a server whose directory was renamed: the guards are there for it.
+                // Also find a server whose data directory was renamed, because the guards still protect that server.
                 new DataDirectoryProcesses(data, LastServer.in(lease, boot), () -> false),
                 new Guard(ShippedLibraries.guardScript(), data, lease, new ProcUptimeClock(), boot));
     }

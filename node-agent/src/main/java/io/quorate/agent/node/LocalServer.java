@@ -55,9 +55,10 @@ public record LocalServer(
     private static final Duration LONGEST_TRIAL = Duration.ofSeconds(3);
     private static final Duration AFTER_ADOPTION = Duration.ofSeconds(10);
     /**
-     * Begins a look at the server on a thread of its own, while the log starts: the first one also loads the driver and makes the
-     * sessions, and a restarted agent has to have looked before it may renew its lease. Begins to try the guard as well, but later
-     * where a deadline is to be adopted: the processor is wanted for that.
+     * Starts the first observation of the server on a separate thread while the Raft log starts. The first observation
+     * is slow because it loads the driver and opens the sessions, and a restarted agent needs it before it may renew
+     * its lease. This method also starts measuring the guard's stop time. That measurement is delayed if the agent has
+     * to take over a lease deadline, which needs the CPU more urgently.
      */
     public void lookAhead() throws InterruptedException {
         trials.ifPresent(trial -> trial.start(holdsDeadline() ? AFTER_ADOPTION : Duration.ZERO));
@@ -68,22 +69,27 @@ public record LocalServer(
         }
     }
 
-    /** Why the data that this node brings must not found a cluster, as things stand. */
+    /**
+     * Returns the reason why the cluster cannot currently be created from this node's existing data, if there is one.
+     */
     public Optional<String> adoptionObstacle() {
         return adopted.flatMap(AdoptedServer::obstacle);
     }
 
-    /** The WAL archive that the server feeds; empty on a witness. */
+    /** Returns the server's WAL archive, or empty on a witness. */
     public Optional<ServerArchive> archive() {
         return upkeep.map(ServerUpkeep::archive);
     }
 
-    /** Whether other nodes get into the server by TLS; empty while that is not known, and on a witness. */
+    /**
+     * Returns whether the server accepts TLS connections from other nodes. The result is empty while this is unknown,
+     * and on a witness.
+     */
     Optional<Boolean> takesTls() {
         return upkeep.flatMap(ServerUpkeep::takesTls);
     }
 
-    /** What is known of how long the guard needs. */
+    /** Returns the current estimate of how long the guard needs to kill PostgreSQL. */
     public GuardStopTime stopTime() {
         GuardStopTime tried = trials.map(StopTimeWatch::current).orElse(NO_GUARD);
         return loadReport().map(LoadReport::stopTime).map(tried::withServer).orElse(tried);
@@ -95,8 +101,9 @@ public record LocalServer(
     }
 
     /**
-     * Returns when that has been tried: a node takes part when it can say whether it may become primary. One whose guard holds a
-     * deadline has a server to look after, and does not wait.
+     * Waits for the first measurement of the guard's stop time, because the node needs it to report whether it may
+     * become primary. A node whose guard holds a lease deadline does not wait, because it has a running server to
+     * manage.
      */
     public void awaitTrial() throws InterruptedException {
         if (trials.isPresent() && !holdsDeadline()) {

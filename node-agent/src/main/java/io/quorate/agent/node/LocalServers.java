@@ -34,21 +34,26 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Makes what a node has of PostgreSQL, from its configuration. */
+/** Creates a node's {@link LocalServer} from the agent configuration. */
 public final class LocalServers {
     private static final Duration PREFLIGHT = Duration.ofMinutes(1);
 
     private LocalServers() {}
 
     /**
-     * @param guardScript the guard's program
-     * @throws UncheckedIOException if this machine does not tell which boot it is in: without that no deadline can be trusted
+     * Creates the components without load protection, for commands that do not run an agent.
+     *
+     * @param guardScript the path of the guard script
+     * @throws UncheckedIOException if the kernel boot ID cannot be read; without it, no lease deadline can be trusted
      */
     public static LocalServer of(AgentConfig config, Path guardScript, ServerAccount account) {
         return config.postgres().isEmpty() ? WitnessServer.local() : of(config, guardScript, account, Optional.empty());
     }
 
-    /** Creates the parts for an agent that keeps running, and protects it from the server's load with the allowed methods. */
+    /**
+     * Creates the components for a running agent, and protects the agent from the server's load with the allowed
+     * methods.
+     */
     public static LocalServer ofAgent(AgentConfig config, Path guardScript, Set<ProtectionMethod> allowed)
             throws IOException, InterruptedException {
         if (config.postgres().isEmpty()) {
@@ -102,13 +107,15 @@ public final class LocalServers {
                 server::close);
     }
 
-    /** Data that no agent of this node has managed yet is taken over only if its owner said so, and if nothing speaks against it. */
+    /**
+     * Returns the reason why an existing data directory cannot be adopted, if there is one. Data that no agent has
+     * managed yet is adopted only if {@code postgres.adopt} is set and the preflight checks pass.
+     */
     private static Optional<String> adoptionObstacle(AgentConfig config, ServerAccount account) {
         PostgresConfig postgres = config.postgres().orElseThrow();
         if (!postgres.adopt()) {
             return Optional.of(
-                    "brings the data directory " + postgres.data()
-                            + ", which is left alone: set postgres.adopt to true to found the cluster on it, or name an empty one");
+                    "the data directory \"" + postgres.data() + "\" contains existing data, which Quorate will not modify: set postgres.adopt to true to create the cluster from this data, or configure an empty directory");
         }
         List<String> refusals = new AdoptionPreflight(
                         config.toServerSettings(), account, new DataDirectoryProcesses(postgres.data()))
@@ -116,6 +123,6 @@ public final class LocalServers {
                 .refusals();
         return refusals.isEmpty()
                 ? Optional.empty()
-                : Optional.of("brings data that cannot be adopted: " + String.join("; ", refusals));
+                : Optional.of("the existing data directory cannot be adopted: " + String.join("; ", refusals));
     }
 }

@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Ends what still runs of a node whose agent does not: PostgreSQL in order, then the guards, which hold its deadline until then. For who has
- * the {@link AgentLock}.
+ * Stops the remaining processes of a node whose agent is not running. It shuts down PostgreSQL cleanly and then stops
+ * the guards, which enforce the lease deadline until then. The caller must hold the {@link AgentLock}.
  */
 public final class NodeEnd {
     private static final Duration PROGRAMS = Duration.ofSeconds(5);
@@ -30,7 +30,11 @@ public final class NodeEnd {
     private final Path guardScript;
     private final Consumer<String> news;
 
-    /** @param news gets what happens, in words for people; nothing where nothing runs */
+    /**
+     * Creates the shutdown procedure for a node.
+     *
+     * @param news receives progress messages for the operator; it receives none if nothing is running
+     */
     public NodeEnd(AgentConfig config, Path guardScript, Consumer<String> news) {
         this.config = config;
         this.guardScript = guardScript;
@@ -38,30 +42,34 @@ public final class NodeEnd {
     }
 
     /**
-     * @param limit for PostgreSQL to end in order
-     * @return what is left, and what helps; empty when nothing runs any more
+     * Stops PostgreSQL, leftover helper programs and the guards.
+     *
+     * @param limit the time limit for a clean shutdown of PostgreSQL
+     * @return a description of what is still running and what to do about it; empty if everything has stopped
      */
     public Optional<String> run(StopLimit limit) throws InterruptedException {
         try (LocalServer local = LocalServers.of(config, guardScript, ServerAccount.ofAgent())) {
             endPrograms();
             endServer(local, limit);
             if (!local.fence().getAsBoolean()) {
-                return Optional.of("PostgreSQL cannot be ended, or not be fenced: processes "
-                        + local.processes().all() + "; stop this machine if they stay");
+                return Optional.of("could not kill or fence PostgreSQL (processes " + local.processes().all() + "): shut down this machine if the processes keep running");
             }
             boolean isLeft = local.guards().filter(this::isLeft).isPresent();
-            return isLeft ? Optional.of("a guard does not end") : Optional.empty();
+            return isLeft ? Optional.of("a guard process did not exit") : Optional.empty();
         } catch (IOException | UncheckedIOException e) {
-            return Optional.of("what runs is not known: " + e.getMessage());
+            return Optional.of("could not determine which processes are running: " + e.getMessage());
         }
     }
 
-    /** Such as a clone that a killed agent has begun; they carry Quorate's mark. */
+    /**
+     * Kills leftover helper programs, such as a clone that a killed agent had started. These programs are recognized by
+     * Quorate's process marker.
+     */
     private void endPrograms() throws IOException, InterruptedException {
         if (config.postgres().isPresent()) {
             List<Long> programs = new LeftOverPrograms(config.postgres().get().data()).endAll(PROGRAMS);
             if (!programs.isEmpty()) {
-                news.accept("ended what worked on the data directory: processes " + programs);
+                news.accept("killed leftover processes that were using the data directory: " + programs);
             }
         }
     }
@@ -71,11 +79,11 @@ public final class NodeEnd {
             tellOfOthers();
             return;
         }
-        news.accept("PostgreSQL runs without an agent: stopping it");
+        news.accept("stopping PostgreSQL, which is running without an agent");
         ActionResult<WalPosition> stop = local.server().stopFast(limit.time(), limit.start(System::nanoTime));
         news.accept(
                 stop instanceof ActionResult.Failed<WalPosition> failed
-                        ? "PostgreSQL did not stop in order; its next start recovers it: " + failed.reason()
+                        ? "PostgreSQL did not shut down cleanly and will perform crash recovery at its next start: " + failed.reason()
                         : "PostgreSQL has stopped");
     }
 
@@ -83,7 +91,7 @@ public final class NodeEnd {
         Optional<Path> data = config.postgres().map(PostgresConfig::data);
         if (data.filter(path -> !new DataDirectoryProcesses(path).all().isEmpty())
                 .isPresent()) {
-            news.accept("the PostgreSQL that runs in " + data.get() + " is not the cluster's: it is left alone");
+            news.accept("the PostgreSQL server in \"" + data.get() + "\" does not belong to the cluster and was left running");
         }
     }
 
@@ -92,7 +100,7 @@ public final class NodeEnd {
             return false;
         }
         boolean hasLeft = guards.leave(GUARDS);
-        news.accept("the guards have ended");
+        news.accept("the guard processes have exited");
         return !hasLeft;
     }
 }

@@ -12,7 +12,10 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What this node knows now, put together for the HTTP interface. Only looks, and waits for nobody. Used on one thread. */
+/**
+ * Builds a snapshot of this node's current state for the HTTP interface. It only reads state and never blocks. Each
+ * instance is used by a single thread.
+ */
 public final class NodeSnapshots implements Supplier<NodeSnapshot> {
     private final ApiIdentity identity;
     private final StatusExchange exchange;
@@ -35,7 +38,7 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
         if (leadership.leader().isPresent()) {
             leaderSeen = Optional.of(Instant.now());
         }
-        // What the loop said first, then the clock, which knows better.
+        // Read the loop's status first and the lease clock second, because the clock is more current.
         var own = exchange.own();
         Optional<Duration> remaining = clock.remaining();
         boolean hasDeadline = remaining.isPresent() || clock.deadline().isPresent();

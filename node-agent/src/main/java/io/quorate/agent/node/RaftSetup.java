@@ -12,11 +12,14 @@ import io.quorate.consensus.ratis.RatisSettings;
 import java.util.List;
 import java.util.Optional;
 
-/** What the log is told from the configuration. */
+/** Derives the Raft settings from the agent configuration. */
 public final class RaftSetup {
     private RaftSetup() {}
 
-    /** The voters of a recovered group are its survivors; a node that joins knows none, and is taken in by them. */
+    /**
+     * Returns the Raft settings for this node. The initial voters of a recovered group are the surviving nodes. A
+     * joining node starts without voters and is added by the existing ones.
+     */
     public static RatisSettings settings(AgentConfig config, FoundingResult.Proceed founding, AgentTransport transport) {
         Optional<RecoveryOrder> recovery = founding.recovery();
         Address listen = config.listen().raft();

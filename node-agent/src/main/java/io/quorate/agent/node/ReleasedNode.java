@@ -27,23 +27,28 @@ public final class ReleasedNode {
     private final ReleaseFile file;
     private final Consumer<String> messages;
 
-    /** @param messages where what a person must read goes */
+    /**
+     * Creates the final detach step for a node.
+     *
+     * @param messages receives messages for the operator
+     */
     public ReleasedNode(AgentConfig config, Consumer<String> messages) {
         this.config = config;
         this.file = new ReleaseFile(config.directories().state());
         this.messages = messages;
     }
 
-    /** With which code this process is to end; empty where the cluster goes on. */
+    /**
+     * Completes any remaining detach steps, and returns the exit code for this process. Returns empty if the cluster
+     * has not been detached.
+     */
     public Optional<AgentExit> end() throws IOException, InterruptedException {
         Optional<ReleaseFile.Note> note = file.read();
         if (note.isEmpty()) {
             return Optional.empty();
         }
         if (note.get().isDone()) {
-            messages.accept(sentence(note.get()) + ". No agent is wanted here: disable its service. A new cluster"
-                    + " needs " + config.directories().state() + " and "
-                    + config.directories().raft() + " removed");
+            messages.accept(sentence(note.get()) + ". This node no longer needs an agent: disable its service. To create a new cluster, first remove " + config.directories().state() + " and " + config.directories().raft());
             return Optional.of(AgentExit.NOT_FOUNDED);
         }
         Optional<String> left = note.get().isHere()
@@ -51,7 +56,7 @@ public final class ReleasedNode {
                 : new NodeEnd(config, ShippedLibraries.guardScript(), ReleasedNode::tell)
                         .run(StopLimit.withoutProgress(LIMIT));
         if (left.isPresent()) {
-            messages.accept("the cluster was released, and this node is not done with it: " + left.get());
+            messages.accept("the cluster was detached, but this node could not finish the detach: " + left.get());
             return Optional.of(AgentExit.PRECONDITION);
         }
         file.write(note.get().done());
@@ -59,7 +64,7 @@ public final class ReleasedNode {
         return Optional.of(AgentExit.STOPPED);
     }
 
-    /** What stands in the way; empty when nothing is left to do. */
+    /** Detaches this node's data directory. Returns the reason for a failure, or empty on success. */
     private Optional<String> giveBack() {
         ActionResult<List<String>> released =
                 LocalDataDirectories.releaseData(config).releaseUnderServer(LIMIT);
@@ -71,24 +76,22 @@ public final class ReleasedNode {
     }
 
     private static void tell(String what) {
-        LOG.atInfo().log("release: {}", what);
+        LOG.atInfo().log("detach: {}", what);
     }
 
     private String sentence(ReleaseFile.Note note) {
-        String who = "the cluster " + config.cluster() + " was released by " + note.requestedBy() + ": ";
+        String who = "cluster " + config.cluster() + " was detached by " + note.requestedBy() + ": ";
         String data = config.postgres().map(each -> each.data().toString()).orElse("");
         if (note.isHere()) {
-            return who + "the data in " + data
-                    + " are an ordinary PostgreSQL's. Start it as you would without Quorate, such as"
-                    + " by '" + program() + " -D " + data + " start' as user " + System.getProperty("user.name");
+            return who + data + " is now an ordinary PostgreSQL data directory. Start the server as you would without Quorate, for example with '" + program() + " -D " + data + " start' as user " + System.getProperty("user.name");
         }
-        return who + "its data are those of " + note.holder()
-                + (data.isEmpty()
-                        ? ""
-                        : ". The copy in " + data + " stays read-only; remove it when you need it no more");
+        return who + "the current data is on " + note.holder() + (data.isEmpty() ? "" : ". The copy in " + data + " stays read-only; remove it when you no longer need it");
     }
 
-    /** As it can be typed: the distributions keep it off the path. */
+    /**
+     * Returns the command for pg_ctl, with its directory if one is configured, because Linux distributions do not put
+     * it on the PATH.
+     */
     private String program() {
         return config.postgres()
                 .flatMap(AgentConfig.PostgresConfig::binaries)

@@ -23,7 +23,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Carries soft state between the loop and the other agents. Thread-safe. */
+/**
+ * Exchanges node status, which is not stored in the Raft log, between the control loop and the other agents. This class
+ * is thread-safe.
+ */
 public final class StatusExchange implements StatusSink, AutoCloseable {
     private final NodeId self;
     private final Optional<String> httpUrl;
@@ -37,9 +40,12 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
     private volatile long publishedAt;
 
     /**
-     * @param httpUrl where others find this node's HTTP interface; empty when it has none
-     * @param local whether nodes get into its PostgreSQL by TLS, and what it knows of the archive
-     * @param problems of the agent itself, which its loop does not know
+     * Creates the exchange without starting it.
+     *
+     * @param httpUrl the URL of this node's HTTP interface; empty if it has none
+     * @param local reports whether PostgreSQL accepts TLS connections from other nodes, and the state of the WAL
+     *     archive
+     * @param problems supplies the problems of the agent itself, which the control loop does not know
      */
     public StatusExchange(
             NodeId self,
@@ -61,14 +67,19 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
         this.reporter = new StatusReporter(board, channels, this::vouchedFor, group);
     }
 
-    /** A loop that is stuck says nothing any more: what it said last is not sent again as if it were true now. */
+    /**
+     * Returns this node's status only if it is fresh. If the control loop is stuck, its last status must not be resent
+     * as if it were current.
+     */
     private Optional<NodeStatus> vouchedFor() {
         return own().filter(SeenStatus::isFresh).map(SeenStatus::status);
     }
 
-    /** What the loop said last, however long ago; empty before the first time. */
+    /**
+     * Returns the last status that the control loop published, however old it is. Returns empty before the first one.
+     */
     public Optional<SeenStatus> own() {
-        // The time first: what is read after it is at least as young.
+        // Read the time first, so that the status read afterwards is at least that recent.
         Duration age = Duration.ofNanos(System.nanoTime() - publishedAt);
         return own.map(status -> new SeenStatus(status, age));
     }

@@ -15,9 +15,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Has the agent on this machine stop its node, and does it itself where none runs, or where it has just ended. */
+/**
+ * Implements {@code quorate-agent stop}. It asks the local agent to stop the node, and stops the node itself if no
+ * agent is running or the agent has just exited.
+ */
 final class StopWork {
-    /** An agent that is starting does not listen yet, one that is ending no more. */
+    /**
+     * How long to keep trying to reach an agent that holds the lock. An agent does not listen for requests while it is
+     * starting or exiting.
+     */
     private static final Duration LONGEST_SILENCE = Duration.ofSeconds(20);
 
     private static final Duration LOOK = Duration.ofMillis(100);
@@ -27,18 +33,22 @@ final class StopWork {
     private final Consumer<String> news;
     private boolean hasTold;
 
-    /** @param news gets what happens, in words for people */
+    /**
+     * Creates the stop procedure for a node.
+     *
+     * @param news receives progress messages for the operator
+     */
     StopWork(AgentConfig config, Path guardScript, Consumer<String> news) {
         this.config = config;
         this.guardScript = guardScript;
         this.news = news;
     }
 
-    /** True when nothing of the node runs any more. */
+    /** Stops the node, and returns true if none of its processes is running any more. */
     boolean run(StopLimit limit) throws IOException, InterruptedException {
         Path state = config.directories().state();
         if (Files.notExists(state)) {
-            tell("nothing runs: " + config.node() + " was never started here");
+            tell("nothing to stop: node " + config.node() + " was never started on this machine");
             return true;
         }
         long start = System.nanoTime();
@@ -63,7 +73,7 @@ final class StopWork {
             }
             TimeUnit.MILLISECONDS.sleep(LOOK.toMillis());
         }
-        tell("an agent of " + config.node() + " runs, and does not take the order: its log tells why");
+        tell("the agent of node " + config.node() + " is running but does not accept the stop request: see the agent log");
         return false;
     }
 
@@ -71,12 +81,11 @@ final class StopWork {
         try {
             if (new RecoveryWork(config).isAgentRunning()) {
                 tell(
-                        "the agent that runs is one of an earlier release, which cannot stop its node: start it again, then"
-                                + " repeat this");
+                        "the running agent is an older version that cannot stop its node: restart the agent, then run this command again");
                 return false;
             }
         } catch (RecoveryRefusal notKnown) {
-            tell("whether an agent runs is not known: " + notKnown.getMessage());
+            tell("could not determine whether an agent is running: " + notKnown.getMessage());
             return false;
         }
         Optional<AgentExit> released = new ReleasedNode(config, this::tell).end();
@@ -86,9 +95,9 @@ final class StopWork {
         Optional<String> left = new NodeEnd(config, guardScript, this::tell).run(limit);
         left.ifPresent(this::tell);
         if (!hasTold) {
-            tell("nothing of " + config.node() + " runs");
+            tell("nothing to stop: no process of node " + config.node() + " is running");
         } else {
-            tell("no agent runs; whatever starts it by itself may do so again, if it is not stopped, too");
+            tell("no agent is running; a service manager may restart the agent unless you also stop the service");
         }
         return left.isEmpty();
     }

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Tells the service manager, too, what the loop says of this node. */
+/** Forwards the node status from the control loop to another sink, and also reports it to systemd. */
 public record ToldStatus(StatusSink agents, ServiceNotices notices, Supplier<Epoch> epoch) implements StatusSink {
     @Override
     public void publish(NodeStatus status, boolean atOnce) {
@@ -32,7 +32,7 @@ public record ToldStatus(StatusSink agents, ServiceNotices notices, Supplier<Epo
         return agents.pausePools(switchover, phase);
     }
 
-    /** Such as {@code primary, epoch 7} and {@code standby, streams from n2}. */
+    /** Returns a short status line, such as {@code primary, epoch 7} or {@code standby, streaming from n2}. */
     static String words(NodeStatus status, Epoch epoch) {
         if (status.role() == NodeRole.WITNESS) {
             return "witness";
@@ -42,7 +42,7 @@ public record ToldStatus(StatusSink agents, ServiceNotices notices, Supplier<Epo
         }
         String role = status.role() == NodeRole.STANDBY ? "standby, " : "";
         if (status.state() == NodeState.STREAMING) {
-            return role + "streams from " + status.upstream().map(NodeId::name).orElse("another node");
+            return role + "streaming from " + status.upstream().map(NodeId::name).orElse("another node");
         }
         return role
                 + status.operation()

@@ -26,7 +26,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** What a witness has instead of a PostgreSQL: nothing, and it says so. */
+/**
+ * Stands in for the PostgreSQL server and the guard on a witness. It reports an empty data directory and rejects every
+ * operation.
+ */
 public final class WitnessServer implements PostgresServer, ServerProcesses, LeaseGuard {
     private static final ServerObservation NOTHING = new ServerObservation(
             DataDirectory.EMPTY,
@@ -68,7 +71,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     }
 
     private static <T> ActionResult<T> refuse() {
-        return ActionResult.failed("a witness has no PostgreSQL");
+        return ActionResult.failed("a witness does not run PostgreSQL");
     }
 
     @Override
@@ -234,7 +237,7 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
 
     @Override
     public void dismiss() {
-        // A witness has none.
+        // A witness has no guard to dismiss.
     }
 
     @Override

@@ -7,7 +7,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** What can be wrong with archive, backups and dumps. Programs know each by its name in small letters. */
+/** The possible problems with the WAL archive, backups and dumps. Programs identify each by its lower-case name. */
 public enum BackupAlarm {
     ARCHIVE_STUCK("the WAL archive takes nothing"),
     REPOSITORY_FULL("the repository of backups has too little room"),
@@ -42,7 +42,7 @@ public enum BackupAlarm {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** As a node tells it. */
+    /** Returns the problem text that a node reports for this alarm. */
     public String problem(String detail) {
         return what + ": " + detail;
     }

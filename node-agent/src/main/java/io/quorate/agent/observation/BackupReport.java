@@ -6,14 +6,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a node knows of the cluster's backups, some seconds ago at most. What it does not know is empty.
+ * A node's knowledge of the cluster's backups, at most a few seconds old. Unknown values are empty.
  *
- * @param areWanted the settings of all nodes ask for backups
- * @param backupAge since the end of the newest sound backup of the present data; the primary knows it
- * @param proofAge since this node has last proved one of those
- * @param dumpAge since the beginning of the newest dump; the primary knows it
- * @param repositoryFree bytes, where the repository is a directory; the primary knows it
- * @param work what it does now, and how far it is; for people
+ * @param areWanted whether backups are enabled in the cluster-wide settings
+ * @param backupAge the time since the newest valid backup of the current data finished; reported by the primary
+ * @param proofAge the time since this node last verified such a backup
+ * @param dumpAge the time since the newest dump started; reported by the primary
+ * @param repositoryFree the free bytes in the repository, if it is a directory; reported by the primary
+ * @param work descriptions of the running jobs and their progress, for operators
  */
 public record BackupReport(
         boolean areWanted,

@@ -15,18 +15,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What one node knows of the cluster at one moment: the applied state, and what every node last said of itself. What is not known
- * is empty, never a default.
+ * One node's view of the cluster at one moment: the applied state, and the latest status of every node. Unknown values
+ * are empty, never a default.
  *
- * @param statuses every node that was ever heard of
- * @param reachableWithin a node whose last report is older counts as not reachable
+ * @param statuses the status of every node that has ever reported one
+ * @param reachableWithin a node whose last report is older than this counts as unreachable
  */
 public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, Duration reachableWithin) {
     public ClusterView {
         statuses = Map.copyOf(statuses);
     }
 
-    /** What a node said of itself, if that is recent. */
+    /** Returns the status of the node if it is recent. */
     public Optional<NodeStatus> fresh(NodeId node) {
         return seen(node).filter(seen -> seen.isFresh(reachableWithin)).map(SeenStatus::status);
     }
@@ -43,7 +43,9 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
         return state.lease().map(Lease::holder);
     }
 
-    /** The holder that has been promoted in its epoch and says itself, recently, that it is primary. */
+    /**
+     * Returns the lease holder if it has been promoted in its epoch and has recently reported that it is the primary.
+     */
     public Optional<NodeId> primary() {
         return state.primary()
                 .map(Promotion::holder)
@@ -52,7 +54,7 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
                         .isPresent());
     }
 
-    /** A standby of the present primary, without a gap. */
+    /** Returns true if the node is streaming directly from the current primary. */
     public boolean streamsFromPrimary(NodeId node) {
         return primary().isPresent()
                 && fresh(node)
@@ -61,12 +63,12 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
                         .isPresent();
     }
 
-    /** PostgreSQL's, of the cluster; before it is recorded, that of the primary. */
+    /** Returns the PostgreSQL system identifier of the cluster, or that of the primary until one is recorded. */
     public Optional<Long> systemIdentifier() {
         return state.systemIdentifier().or(() -> primary().flatMap(this::fresh).flatMap(NodeStatus::systemIdentifier));
     }
 
-    /** Data members other than the given node, by name. */
+    /** Returns the data members other than the given node, ordered by name. */
     public List<Member> dataMembersBut(Optional<NodeId> node) {
         return state.members().values().stream()
                 .filter(Member::isData)
@@ -74,7 +76,10 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
                 .toList();
     }
 
-    /** Bytes from a member's WAL to the primary's; empty when either is not known or the member is not on the primary's line. */
+    /**
+     * Returns how many bytes the member's WAL is behind the primary's. Returns empty if either position is unknown, or
+     * if the member is not on the primary's timeline history.
+     */
     public Optional<Long> lagOf(NodeId node) {
         Optional<WalPosition> ahead = primary().flatMap(this::positionOf);
         Optional<WalPosition> behind = positionOf(node);
@@ -89,7 +94,10 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
         return Optional.of(ahead.get().lsn().bytesSince(behind.get().lsn()));
     }
 
-    /** Time that the holder may still write, as it said itself, less the time since then. */
+    /**
+     * Returns how much longer the lease holder may accept writes: the time that it reported, minus the age of the
+     * report.
+     */
     public Optional<Duration> leaseRemaining() {
         return holder().filter(this::isReachable)
                 .flatMap(this::seen)
@@ -99,7 +107,7 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
                         .map(left -> left.isNegative() ? Duration.ZERO : left));
     }
 
-    /** End of the WAL that a node holds, if it said so a moment ago. */
+    /** Returns the end of the node's WAL, if the node has reported it recently. */
     public Optional<WalPosition> positionOf(NodeId node) {
         Optional<NodeStatus> status = fresh(node);
         Optional<Timeline> timeline = status.flatMap(NodeStatus::timeline);

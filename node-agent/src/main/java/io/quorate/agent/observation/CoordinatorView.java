@@ -6,16 +6,17 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * All that the coordinator's rules may look at: the cluster as everybody sees it, and for how long things have been so.
+ * The input of the coordinator's rules: the shared view of the cluster, and how long each condition has lasted.
  *
- * @param cluster with the last state that the coordinator applied
- * @param leadingFor since it became able to propose
- * @param leaseSilence since it saw the lease granted or renewed, never longer than {@code leadingFor}
- * @param vacantFor since it saw the lease end; zero while there is one, never longer than {@code leadingFor}
- * @param switchoverFor since it saw the pending switchover begin or make progress; zero when there is none
- * @param sinceTransfer since it last tried to hand leadership over
- * @param hearing of the holder
- * @param isEagerAsked its own file asks that the cluster is founded with eager failover
+ * @param cluster the cluster view, with the latest state that the coordinator has applied
+ * @param leadingFor the time since the coordinator became able to propose commands
+ * @param leaseSilence the time since it saw the lease granted or renewed; never longer than {@code leadingFor}
+ * @param vacantFor the time since it saw the lease end; zero while a node holds the lease, and never longer than
+ *     {@code leadingFor}
+ * @param switchoverFor the time since it saw the pending switchover start or make progress; zero if there is none
+ * @param sinceTransfer the time since it last tried to transfer Raft leadership
+ * @param hearing the failure detector's findings about the lease holder
+ * @param isEagerAsked whether its configuration file requests eager failover for a new cluster
  */
 public record CoordinatorView(
         NodeId self,

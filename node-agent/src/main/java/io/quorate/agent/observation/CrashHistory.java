@@ -6,17 +6,19 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Records the events that decide whether a crashed primary is restarted in place. It is immutable, and covers one epoch. It is kept in memory
- * only: a restarted agent knows of no earlier crash or failover.
+ * Records the events that decide whether a crashed primary is restarted in place. It is immutable, and covers one
+ * epoch. It is kept in memory only: a restarted agent knows of no earlier crash or failover.
  *
  * <p>All times are readings of the agent's monotonic clock.
  *
- * @param now the time for which the questions of this record are answered
+ * @param now the time at which the methods of this record are evaluated
  * @param failoverAt when this node was promoted by a failover; empty if it became primary in another way
  * @param restarts the current series of restarts; empty once the server has run stably
  * @param servingSince when the server first accepted client connections after its last restart in place
- * @param isRestarting a restart in place has been chosen over a failover, and the server has not been promoted yet
- * @param wasKilled the server was killed by the agent or lost its lease since its last promotion, so its exit is not a crash
+ * @param isRestarting whether a restart in place has been chosen over a failover, and the server has not been promoted
+ *     yet
+ * @param wasKilled whether the server was killed by the agent or lost its lease since its last promotion, so that its
+ *     exit is not a crash
  */
 public record CrashHistory(
         CrashPolicy policy,
@@ -60,7 +62,7 @@ public record CrashHistory(
         return new CrashHistory(policy, epoch, time, failoverAt, restarts, servingSince, isRestarting, wasKilled);
     }
 
-    /** Forgets the events of earlier epochs. */
+    /** Returns the history for the given epoch, discarding the events of earlier epochs. */
     public CrashHistory in(Epoch current) {
         return current.equals(epoch) ? this : begin(policy, current, now, Optional.empty());
     }

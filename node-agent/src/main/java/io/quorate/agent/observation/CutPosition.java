@@ -7,20 +7,22 @@ import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
 /**
- * A promise, on which a choice may rest: nothing is received any more from the primary of {@code afterEpoch} or an older one, also
+ * An election promise: the node receives no more WAL from the primary of {@code afterEpoch} or any older one, even
  * after a restart.
  *
- * @param position end of all that is here, read after the receiver had been cut, in the vacancy that followed that epoch, or in a doubt about it
- * @param incarnation the life of the data directory that promises
- * @param renewals of the doubted lease: it binds until there is one more. Empty in a vacancy
+ * @param position the end of the node's WAL, read after the WAL receiver was stopped, either while no node held the
+ *     lease after that epoch or while its lease was suspected
+ * @param incarnation the incarnation of the data directory for which the promise is given
+ * @param renewals the renewal count of the suspected lease; the promise is binding until the next renewal. Empty if no
+ *     node holds the lease
  */
 public record CutPosition(Epoch afterEpoch, WalPosition position, Incarnation incarnation, Optional<Long> renewals) {
-    /** One of a vacancy. */
+    /** Creates a promise that is given while no node holds the lease. */
     public CutPosition(Epoch afterEpoch, WalPosition position, Incarnation incarnation) {
         this(afterEpoch, position, incarnation, Optional.empty());
     }
 
-    /** It was given in the election that is open in this state, if one is. */
+    /** Returns true if this promise was given for the election that is open in the given state. */
     public boolean isOf(ClusterState state) {
         return afterEpoch.equals(state.lastEpoch()) && renewals.equals(state.doubtedAt());
     }

@@ -1,11 +1,11 @@
 package io.quorate.agent.observation;
 
-/** What stands in the data directory's place. */
+/** The state of the data directory. */
 public enum DataDirectory {
-    /** Missing or empty. */
+    /** The directory is missing or empty. */
     EMPTY,
-    /** A whole PostgreSQL data directory. */
+    /** The directory is a complete PostgreSQL data directory. */
     PRESENT,
-    /** A clone, rewind or initdb into it has not ended: never started as a server. */
+    /** A clone, rewind or initdb in the directory has not finished. A server is never started on it. */
     UNFINISHED
 }

@@ -1,13 +1,13 @@
 package io.quorate.agent.observation;
 
-/** What the guard process does. */
+/** The state of the guard process. */
 public enum GuardView {
-    /** No living guard. */
+    /** No guard is alive. */
     DEAD,
-    /** Alive, and told that there is no lease. */
+    /** The guard is alive, and has been notified that no lease is held. */
     IDLE,
-    /** Alive, with a deadline. */
+    /** The guard is alive and has a deadline. */
     ARMED,
-    /** Alive, and told that the cluster is paused. */
+    /** The guard is alive, and has been notified that the cluster is paused. */
     PAUSED
 }

@@ -35,7 +35,10 @@ public enum HealthCondition {
         DISK_SPACE
     }
 
-    /** Standbys see the primary's catalogs too. Only the primary reports what they contain. */
+    /**
+     * The roles for which a condition is reported. Standbys see the primary's catalogs too, but only the primary
+     * reports conditions that come from them.
+     */
     private enum Scope {
         PRIMARY,
         STANDBY,

@@ -3,16 +3,16 @@ package io.quorate.agent.observation;
 import io.quorate.common.Remark;
 
 /**
- * One occurrence of a condition.
+ * One occurrence of a health condition.
  *
- * @param detail names and values; may quote users' text, so control characters are replaced
+ * @param detail the names and values involved; it may quote user input, so control characters are replaced
  */
 public record HealthIssue(HealthCondition condition, String detail) {
     public HealthIssue {
         detail = detail.replaceAll("\\p{Cc}+", " ");
     }
 
-    /** Returns the line in the node's problems. */
+    /** Returns the text of this issue in the node's list of problems. */
     public String text() {
         return condition.summary() + ": " + detail;
     }

@@ -7,10 +7,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a node has found in its PostgreSQL and on its disks. Neither the lease nor an election depends on it.
+ * The result of a node's health checks of its PostgreSQL server and disks. Neither the lease nor an election depends on
+ * it.
  *
  * @param isServerChecked false until the running server has been checked for the first time
- * @param issues the most harmful first
+ * @param issues the issues found, most severe first
  * @param xidAge the age of the oldest unfrozen transaction ID in any database
  * @param multixactAge the age of the oldest multixact ID in any database
  */

@@ -5,14 +5,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a node hears of the holder of a lease that could be doubted, or as that holder of the others. It decides how soon a doubt comes, never whether
- * a grant is safe.
+ * The findings of the failure detector about the lease holder or, on the holder itself, about the other nodes. They
+ * determine how soon a lease is suspected, and never whether a grant is safe.
  *
- * @param holderSilence since the last report or renewal of another node that holds the lease; zero where nobody listens for it
- * @param patience the silence after which the lease is doubted; empty: it has to run out
- * @param doubtedFor since this node saw the present doubt; zero without one
- * @param missed the epoch whose primary this standby misses: its agent is silent, its postmaster does not answer, and no WAL comes
- * @param isUnheard nobody has answered this holder for so long that the others may be choosing, and no renewal was applied since
+ * @param holderSilence the time since the last status report or renewal of another node that holds the lease; zero if
+ *     it is not being monitored
+ * @param patience the silence after which the lease is suspected; empty if the lease must expire normally
+ * @param doubtedFor the time since this node saw the current suspicion; zero if there is none
+ * @param missed the epoch whose primary this standby cannot reach: its agent is silent, its postmaster does not
+ *     respond, and no WAL arrives
+ * @param isUnheard whether this lease holder has had no response for so long that the other nodes may be holding an
+ *     election, and no renewal has been applied since
  */
 public record Hearing(
         Duration holderSilence,
@@ -23,7 +26,7 @@ public record Hearing(
     public static final Hearing NONE =
             new Hearing(Duration.ZERO, Optional.empty(), Duration.ZERO, Optional.empty(), false);
 
-    /** The holder has been silent for as long as it is given. */
+    /** Returns true if the lease holder has been silent for the whole suspicion timeout. */
     public boolean isPatienceOver() {
         return patience.filter(longest -> holderSilence.compareTo(longest) >= 0).isPresent();
     }

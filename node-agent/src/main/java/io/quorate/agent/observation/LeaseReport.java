@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What the arithmetic of a lease comes to on one node, as people may want to check it.
+ * The inputs and results of the lease calculation on one node, for operators to inspect.
  *
- * @param margin that the node keeps: the recorded one, or more where its guard needs more
- * @param stopTime what its guard is counted with, from the deadline to the last process gone
- * @param worstTrial the slowest of the last trials of the guard; empty before the first
- * @param trials how many they were
- * @param leastDuration what a lease has to last for that margin
- * @param lastRoundTrip from sending a renewal to knowing that it is applied; empty where none was sent
- * @param worstRoundTrip of the last 100
- * @param driftBoundMillionths by how much the rates of two clocks are taken to differ
- * @param notElectable why it does not hold; empty when it does
+ * @param margin the margin that the node uses: the recorded one, or more if its guard needs more
+ * @param stopTime the assumed time that its guard needs, from the deadline until the last process has exited
+ * @param worstTrial the slowest of the recent measurements of the guard; empty before the first one
+ * @param trials the number of those measurements
+ * @param leastDuration the minimum lease duration for that margin
+ * @param lastRoundTrip the time from sending the last renewal until it was known to be applied; empty if none was sent
+ * @param worstRoundTrip the longest of the last 100 round trips
+ * @param driftBoundMillionths the assumed maximum difference between the rates of two clocks, in parts per million
+ * @param notElectable why the node cannot safely hold the lease; empty if it can
  */
 public record LeaseReport(
         Duration margin,

@@ -1,10 +1,10 @@
 package io.quorate.agent.observation;
 
 /**
- * What this node's own clock says about its right to write.
+ * Whether this node may accept writes, according to its own lease clock.
  *
- * @param hasDeadline a renewal of the live epoch was applied, or a living guard still holds such a deadline
- * @param isSafe the deadline lies ahead
+ * @param hasDeadline whether a renewal in the current epoch was applied, or a live guard still has the deadline of one
+ * @param isSafe whether the deadline is in the future
  */
 public record LeaseView(boolean hasDeadline, boolean isSafe) {
     public static final LeaseView NONE = new LeaseView(false, false);

@@ -3,13 +3,13 @@ package io.quorate.agent.observation;
 import io.quorate.consensus.model.ClusterState;
 
 /**
- * What a node has to do with the formats of the log.
+ * The Raft log format versions of a node.
  *
- * @param known the latest one that its agent knows
- * @param stored the one that an agent has to know to open what the node has stored
+ * @param known the latest format that its agent supports
+ * @param stored the format that an agent must support to open the node's stored Raft log
  */
 public record LogFormats(int known, int stored) {
-    /** Of an agent that says nothing of formats. */
+    /** The formats of an agent that does not report any. */
     public static final LogFormats FIRST =
             new LogFormats(ClusterState.FIRST_FORMAT_VERSION, ClusterState.FIRST_FORMAT_VERSION);
 }

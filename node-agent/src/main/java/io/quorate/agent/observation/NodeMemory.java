@@ -6,30 +6,34 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What the loop remembers of its own attempts.
+ * The state that the control loop keeps about its own operations.
  *
- * @param operation the long operation under way
- * @param onlyTends that operation leaves a running server as it is, which has to answer meanwhile as at any other time
- * @param isBackingOff an operation failed a moment ago; the next one waits
- * @param servedEpoch last epoch in which this agent saw its own server as primary
- * @param failedEpoch last epoch in which this node, as holder, failed to become or to stay primary
- * @param rewindTried a rewind has been made, or has been given up, since the node last streamed
- * @param canResumeRewind an interrupted rewind can be resumed, and has not been given up
- * @param restartInPlace a switchover was called off after the server had been stopped, or it is restarted: it comes back here
+ * @param operation the long operation that is in progress
+ * @param onlyTends whether that operation leaves a running server unchanged, so that the server must respond as usual
+ * @param isBackingOff whether an operation has just failed, so that the next one must wait
+ * @param servedEpoch the last epoch in which this agent observed its own server as the primary
+ * @param failedEpoch the last epoch in which this node held the lease but failed to become or remain the primary
+ * @param rewindTried whether a rewind has completed or been abandoned since the node last streamed
+ * @param canResumeRewind whether an interrupted rewind can be resumed and has not been abandoned
+ * @param restartInPlace whether the server restarts on this node, because of a restart request or a switchover that was
+ *     cancelled after the shutdown
  * @param crashes the events that decide whether a crashed primary is restarted in place
- * @param failedSwitchover id of the last switchover that this node called off; 0: none
- * @param putOffHandOver why a switchover waits now, while clients write; empty when nothing is to be waited for
- * @param cut the position read in the present vacancy
- * @param silence for how long the server has not answered, or has not got a write onto its disk; zero when it does
- * @param orphaned for how long processes have outlived their postmaster outside of an operation; empty when none has
- * @param starting for how long it has been on its way up outside of an operation; zero when it is not
- * @param isDataUnusable the server has ended at each of its last starts because of its data, for a while, and no clone was made for that lately
- * @param slotsAreDue the primary's slots have not been looked at for a while
- * @param notStreaming for how long a standby has neither streamed nor got on although a primary is up; zero when it does
- * @param answer what the primary said last of this standby's WAL; empty since it has streamed, or its server was changed
- * @param order what an operator has asked of the server
- * @param isStopping the node is being stopped for good
- * @param hearing of the holder, or of the others
+ * @param failedSwitchover the ID of the last switchover that this node cancelled, or 0
+ * @param putOffHandOver why a switchover is currently postponed while clients keep writing; empty if it is not
+ * @param cut the promise, with its WAL position, that was given while no node holds the lease
+ * @param silence how long the server has been unresponsive or unable to write to its disk; zero if it is healthy
+ * @param orphaned how long processes have outlived their postmaster outside an operation; empty if there are none
+ * @param starting how long the server has been starting outside an operation; zero if it is not
+ * @param isDataUnusable whether the recent starts have all failed because of the data, for some time, and no clone was
+ *     made for that reason recently
+ * @param slotsAreDue whether the next check of the primary's replication slots is due
+ * @param notStreaming how long a standby has neither streamed nor advanced although a primary is running; zero
+ *     otherwise
+ * @param answer the primary's last assessment of this standby's WAL; empty if the standby has streamed or its server
+ *     was changed since
+ * @param order the operator's pending request for the server
+ * @param isStopping whether the node is being stopped permanently
+ * @param hearing the failure detector's findings about the lease holder, or about the other nodes
  */
 public record NodeMemory(
         Optional<Operation> operation,
@@ -55,7 +59,7 @@ public record NodeMemory(
         boolean isStopping,
         Hearing hearing) {
 
-    /** No operation under way ends it. */
+    /** Returns true if no operation is in progress that stops the server. */
     public boolean leavesServerRunning() {
         return operation.isEmpty() || onlyTends;
     }

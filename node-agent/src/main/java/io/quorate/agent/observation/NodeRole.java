@@ -1,6 +1,6 @@
 package io.quorate.agent.observation;
 
-/** What a node is in the cluster, as it says itself. */
+/** The role that a node reports for itself. */
 public enum NodeRole {
     UNKNOWN,
     PRIMARY,

@@ -1,6 +1,6 @@
 package io.quorate.agent.observation;
 
-/** What a node is doing, in the words of {@code clusterctl status}. */
+/** The state of a node, as {@code clusterctl status} shows it. */
 public enum NodeState {
     RUNNING,
     STREAMING,

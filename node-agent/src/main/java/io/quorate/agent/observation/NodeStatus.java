@@ -13,30 +13,34 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Soft state: what a node says of itself, about twice a second and whenever it changes. Never logged; extends no lease.
+ * The status that a node reports about itself, about twice a second and on every change. It is soft state: it is never
+ * written to the Raft log and does not extend the lease.
  *
- * @param agentIncarnation random word of the agent's process
- * @param sequence grows with every status that this process sends, from 1; 0 before it is sent
- * @param timeline timeline of the WAL that the node holds
- * @param lsn end of what it holds
- * @param incarnation which life of its data directory; empty when there is no whole one
- * @param cut its promise in the present vacancy or doubt
+ * @param agentIncarnation the random ID of the agent process
+ * @param sequence increases with every status that this process sends, starting at 1; 0 before it is sent
+ * @param timeline the timeline of the node's WAL
+ * @param lsn the end of the node's WAL
+ * @param incarnation the incarnation of its data directory; empty if it has no complete data directory
+ * @param cut its promise for the current election
  * @param missedEpoch see {@link Hearing#missed}
- * @param leavesSync it must clone, rewind or stop, and waits until it counts no more among those who hold acknowledged writes
- * @param isInMaintenance its agent has left its server to an operator, and does nothing with it
- * @param notElectable why the node must not be chosen now; empty when nothing speaks against it
- * @param gaveBackEpoch epoch of the last grant that it gave back because it could not promote
- * @param replayPaused somebody has paused the replay: promoting it would stop the server
- * @param replayDelay how late a standby replays on purpose ({@code recovery_min_apply_delay}); empty when it does not
- * @param admitsClients whether its PostgreSQL lets clients in; empty when that is not known, and on a witness
- * @param holdsLease it may write, for all that its loop knows: by a deadline that lies ahead, or because the cluster is paused
- * @param leaseRemaining time for which it may still write, if it holds the lease
- * @param leaseReport empty on a witness
- * @param operation the long operation under way; empty when none
- * @param httpUrl where its HTTP interface is to be found; empty when it has none
- * @param takesTls whether other nodes get into its PostgreSQL by TLS; empty when that is not known, and from older agents
- * @param archived up to where the WAL archive is whole, as the primary knows it; empty without one, when it is not known, and from older agents
- * @param formats by which its agent may go on to a later release together with the others
+ * @param leavesSync whether it must clone, rewind or stop, and is waiting to be removed from the synchronous standbys
+ * @param isInMaintenance whether its agent has left the server to an operator and does not manage it
+ * @param notElectable why the node must not be elected now; empty if it is eligible
+ * @param gaveBackEpoch the epoch of the last lease that it released because it could not promote its server
+ * @param replayPaused whether WAL replay is paused, in which case a promotion would stop the server
+ * @param replayDelay the configured delay of a standby ({@code recovery_min_apply_delay}); empty if it has none
+ * @param admitsClients whether its PostgreSQL server accepts client connections; empty if unknown, and on a witness
+ * @param holdsLease whether its control loop believes that it may accept writes, because the deadline is in the future
+ *     or the cluster is paused
+ * @param leaseRemaining how much longer it may accept writes, if it holds the lease
+ * @param leaseReport its lease calculation; empty on a witness
+ * @param operation the long operation that is in progress; empty if there is none
+ * @param httpUrl the URL of its HTTP interface; empty if it has none
+ * @param takesTls whether its PostgreSQL server accepts TLS connections from other nodes; empty if unknown, and for
+ *     older agents
+ * @param archived the position up to which the primary knows the WAL archive to be complete; empty without an archive,
+ *     if unknown, and for older agents
+ * @param formats its Raft log formats, which determine when the cluster can move to a later format
  */
 public record NodeStatus(
         NodeId node,
@@ -73,17 +77,20 @@ public record NodeStatus(
         LogFormats formats,
         Remarks remarks) {
 
-    /** Everything that it tells people. */
+    /** Returns all messages that the node reports for operators. */
     public List<String> problems() {
         return remarks.all().stream().map(Remark::text).toList();
     }
 
-    /** Clients can write on this node, for all that its loop knows. */
+    /** Returns true if, according to its control loop, the node accepts writes from clients. */
     public boolean takesWrites() {
         return role == NodeRole.PRIMARY && holdsLease && admitsClients.orElse(false);
     }
 
-    /** Nobody who knew the other need hurry because of this one: positions, and what is told to people, may differ. */
+    /**
+     * Returns true if the statuses differ only in fields that need no immediate broadcast, such as WAL positions and
+     * messages.
+     */
     public boolean isAlike(NodeStatus other) {
         return role == other.role
                 && state == other.state
@@ -96,18 +103,21 @@ public record NodeStatus(
                 && upstream.equals(other.upstream);
     }
 
-    /** What a standby holds and has not replayed: PostgreSQL asks for no more before it has. 0 when that is not known. */
+    /**
+     * Returns how many bytes a standby has received but not replayed, or 0 if that is unknown. PostgreSQL requests no
+     * more WAL until it has replayed them.
+     */
     public long bytesToReplay() {
         return lsn.flatMap(end -> replayLsn.filter(end::isAfter).map(end::bytesSince))
                 .orElse(0L);
     }
 
-    /** The same, numbered by whoever sends it. */
+    /** Returns a copy with the sequence number that the sender assigns. */
     public NodeStatus withSequence(long number) {
         return with(number, timeline, httpUrl, takesTls, archived, formats, remarks);
     }
 
-    /** The same, with what only the composition root knows. */
+    /** Returns a copy with the values that only the composition root knows. */
     public NodeStatus ofAgent(
             Optional<String> url,
             Optional<Boolean> isTlsTaken,
@@ -121,17 +131,17 @@ public record NodeStatus(
         return with(sequence, timeline, url, isTlsTaken, wholeArchive, logFormats, all);
     }
 
-    /** Returns the same status with those parts of the report that apply to its role. */
+    /** Returns a copy with those parts of the health report that apply to the node's role. */
     public NodeStatus withHealth(HealthReport report) {
         return with(sequence, timeline, httpUrl, takesTls, archived, formats, remarks.withHealth(report.forRole(role)));
     }
 
-    /** Returns the same status with one more note. */
+    /** Returns a copy with one more note. */
     public NodeStatus withNote(Remark note) {
         return with(sequence, timeline, httpUrl, takesTls, archived, formats, remarks.andNote(note));
     }
 
-    /** The same, with a timeline that was known before where none is. */
+    /** Returns a copy that uses the previously known timeline if the current one is unknown. */
     public NodeStatus orTimeline(Optional<Timeline> before) {
         return with(sequence, timeline.or(() -> before), httpUrl, takesTls, archived, formats, remarks);
     }

@@ -7,12 +7,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * All that the node's rules may look at: one moment of one node.
+ * The input of the node's rules: the state of one node at one moment.
  *
- * @param state the last state that this node applied; it may be old, the lease view is what counts for writing
- * @param isCaughtUp since this agent started, the log has applied everything that was committed before
- * @param others what the other nodes said of themselves
- * @param isLogDead the Raft server inside this process has died
+ * @param state the latest cluster state that this node has applied; it may be stale, so the lease view decides whether
+ *     the node may accept writes
+ * @param isCaughtUp whether the node has applied everything that was committed to the Raft log before this agent
+ *     started
+ * @param others the statuses that the other nodes have reported
+ * @param isLogDead whether the Raft server in this process has failed
  */
 public record NodeView(
         NodeId self,
@@ -29,7 +31,10 @@ public record NodeView(
         others = Map.copyOf(others);
     }
 
-    /** How often another node's lease has been renewed, while it is doubted. A holder has no part in that election. */
+    /**
+     * Returns the renewal count of another node's lease while that lease is suspected. The holder does not take part in
+     * that election.
+     */
     public Optional<Long> othersDoubt() {
         return state.lease()
                 .filter(lease -> lease.isDoubted() && !lease.holder().equals(self))

@@ -4,9 +4,15 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** For how long looks at a server have shown processes whose postmaster has gone. Only looks count, not the time since the last one. For one thread. */
+/**
+ * Tracks how long observations have shown server processes whose postmaster has exited. Only the time between
+ * observations counts, not the time since the last one. Not thread-safe.
+ */
 public final class Orphans {
-    /** A look that does not end in time takes longer, and repeats what the one before has shown of the postmaster. */
+    /**
+     * The longest gap between observations that is counted. An observation that times out takes longer than this, and
+     * only repeats the previous state of the postmaster.
+     */
     private static final Duration LONGEST_BETWEEN_LOOKS = Duration.ofMillis(800);
 
     private final LongSupplier nanoTime;
@@ -18,7 +24,11 @@ public final class Orphans {
         this.nanoTime = nanoTime;
     }
 
-    /** @param counts no operation is starting, stopping or replacing the server */
+    /**
+     * Records an observation of the server.
+     *
+     * @param counts false while an operation is starting, stopping or replacing the server
+     */
     public void saw(ServerObservation seen, boolean counts) {
         long now = nanoTime.getAsLong();
         Duration since = Duration.ofNanos(now - lookedAt);
@@ -39,7 +49,7 @@ public final class Orphans {
         seenFor = Optional.empty();
     }
 
-    /** Empty when there are none. */
+    /** Returns how long orphaned processes have been observed, or empty if there are none. */
     public Optional<Duration> seenFor() {
         return seenFor;
     }

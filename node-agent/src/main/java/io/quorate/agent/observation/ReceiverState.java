@@ -4,12 +4,12 @@ import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
 /**
- * The standby's side of streaming.
+ * The state of a standby's WAL receiver.
  *
- * @param upstream node that {@code primary_conninfo} names; empty when it is cut
- * @param isConnected a walreceiver process exists
- * @param isStreaming it is connected and receives WAL
- * @param demandsTls it connects to no upstream without
+ * @param upstream the node that {@code primary_conninfo} names; empty if the setting has been cleared
+ * @param isConnected whether a WAL receiver process exists
+ * @param isStreaming whether it is connected and receiving WAL
+ * @param demandsTls whether it requires TLS for the upstream connection
  */
 public record ReceiverState(Optional<NodeId> upstream, boolean isConnected, boolean isStreaming, boolean demandsTls) {
     public static final ReceiverState CUT = new ReceiverState(Optional.empty(), false, false);
@@ -18,7 +18,7 @@ public record ReceiverState(Optional<NodeId> upstream, boolean isConnected, bool
         this(upstream, isConnected, isStreaming, false);
     }
 
-    /** Nothing can arrive any more: no upstream is configured and no receiver runs. */
+    /** Returns true if no more WAL can arrive, because no upstream is configured and no WAL receiver is running. */
     public boolean isCut() {
         return upstream.isEmpty() && !isConnected;
     }

@@ -7,13 +7,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a node tells people of itself. Nothing is decided by it.
+ * The messages that a node reports about itself for operators. No decision depends on them.
  *
- * @param cause why its server does not come up or does not stream, or its last operation failed
- * @param problems what else is wrong, in sentences
- * @param notes what harms nobody
- * @param restartWaits settings take effect with the server's next start
- * @param health empty from an agent of an earlier version; the text of each issue is also among the problems
+ * @param cause why its server does not start or stream, or why its last operation failed
+ * @param problems descriptions of any other problems
+ * @param notes informational messages
+ * @param restartWaits whether parameter changes are pending a server restart
+ * @param health the health report; empty for an agent of an earlier version. The text of each issue is also among the
+ *     problems
  */
 public record Remarks(
         Optional<Remark> cause,
@@ -39,7 +40,7 @@ public record Remarks(
         this(cause, problems, notes, restartWaits, backups, Optional.empty());
     }
 
-    /** Of a node that has nothing to say of backups. */
+    /** Creates remarks without a backup report. */
     public Remarks(Optional<Remark> cause, List<Remark> problems, List<Remark> notes, boolean restartWaits) {
         this(cause, problems, notes, restartWaits, BackupReport.NONE);
     }
@@ -48,7 +49,7 @@ public record Remarks(
         return new Remarks(Optional.empty(), problems, List.of(), false);
     }
 
-    /** The same with one problem more. */
+    /** Returns a copy with one more problem. */
     public Remarks and(Remark problem) {
         return new Remarks(
                 cause,
@@ -59,7 +60,7 @@ public record Remarks(
                 health);
     }
 
-    /** Returns the same remarks with one more note. */
+    /** Returns a copy with one more note. */
     public Remarks andNote(Remark note) {
         return new Remarks(
                 cause,
@@ -88,7 +89,7 @@ public record Remarks(
                 .findFirst();
     }
 
-    /** All in one list, as agents tell it that know nothing else. */
+    /** Returns all messages in one list, which is the form that older agents use. */
     public List<Remark> all() {
         return Stream.of(cause.stream(), problems.stream(), notes.stream())
                 .flatMap(texts -> texts)

@@ -1,9 +1,9 @@
 package io.quorate.agent.observation;
 
-/** Where the renewals stand. */
+/** The state of this node's lease renewals. */
 public enum RenewalView {
     NOT_DUE,
     DUE,
-    /** Sent, and not yet answered within the time after which another one is sent. */
+    /** A renewal has been sent and has no response yet, and the next one is not due. */
     IN_FLIGHT
 }

@@ -12,7 +12,10 @@ import java.util.function.LongSupplier;
  * of a second to replay them. Not thread-safe.
  */
 public final class ReplayLag {
-    /** Clients cannot write during a switchover until the target has replayed its WAL, so it may be behind by no more than this. */
+    /**
+     * The maximum replay lag of a switchover target. Clients cannot write during a switchover until the target has
+     * replayed its WAL.
+     */
     public static final Duration LONGEST = Duration.ofSeconds(3);
 
     private final LongSupplier nanoTime;

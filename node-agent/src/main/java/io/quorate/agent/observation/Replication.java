@@ -11,11 +11,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A primary's side of replication. Equal when the list and what every standby has said are.
+ * The replication state of a primary. Two values are equal if the synchronous set and the progress of every standby are
+ * equal.
  *
- * @param configured what the server is told to wait for, as one session read it: no proof that every process goes by it; empty when
- *     not known, which is also so when the text is not the agent's
- * @param standbys by node, then epoch
+ * @param configured the synchronous set as one session read it, which does not prove that every process uses it; empty
+ *     if it is unknown or was not written by the agent
+ * @param standbys the standbys, ordered by node and then epoch
  */
 public record Replication(Optional<SyncSet> configured, List<StandbyProgress> standbys) {
     private static final Comparator<StandbyProgress> ORDER = Comparator.comparing(StandbyProgress::node)
@@ -23,14 +24,17 @@ public record Replication(Optional<SyncSet> configured, List<StandbyProgress> st
             .thenComparing(standby -> standby.flushed().map(Lsn::value).orElse(0L), Long::compareUnsigned)
             .thenComparing(StandbyProgress::isStreaming);
 
-    /** Of a server that is no primary, or was not seen. */
+    /** The value for a server that is not a primary or has not been observed. */
     public static final Replication NONE = new Replication(Optional.empty(), List.of());
 
     public Replication {
         standbys = standbys.stream().sorted(ORDER).toList();
     }
 
-    /** Those who have this and all before it on their disks, and said so with the tag of this epoch. */
+    /**
+     * Returns the standbys that have flushed all WAL up to the given position, and have reported that with the tag of
+     * the given epoch.
+     */
     public Set<NodeId> confirmed(Epoch epoch, Lsn lsn) {
         return standbys.stream()
                 .filter(standby -> standby.epoch().equals(epoch))

@@ -6,11 +6,12 @@ import java.util.Optional;
 /**
  * What a node reports to the other nodes about the backup repository, so that they can compare it with their own view.
  *
- * @param stanzaId identifies the stanza and its repository; empty unless this node found the stanza at its last inspection
- * @param newestBackup the label of the newest sound backup in it
+ * @param stanzaId identifies the stanza and its repository; empty unless this node found the stanza at its last
+ *     inspection
+ * @param newestBackup the label of the newest valid backup in it
  * @param lastSegment the newest WAL segment in it, if the stanza belongs to the cluster's current database system
  * @param failedVerificationAge the time since this node's last verification, if that failed
- * @param suspendsExpiry no backup may expire because of that failure
+ * @param suspendsExpiry whether that failure prevents all backups from expiring
  */
 public record RepositoryReport(
         Optional<String> stanzaId,

@@ -2,9 +2,9 @@ package io.quorate.agent.observation;
 
 import java.time.Duration;
 
-/** What a node said of itself, and how long ago it was heard here. */
+/** The status that a node has reported, and the time since it was received. */
 public record SeenStatus(NodeStatus status, Duration age) {
-    /** After this time without a word a node counts as out of reach. */
+    /** A node that has not reported for this long counts as unreachable. */
     public static final Duration FRESH = Duration.ofSeconds(2);
 
     public boolean isFresh() {

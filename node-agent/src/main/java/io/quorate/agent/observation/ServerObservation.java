@@ -7,24 +7,25 @@ import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
 /**
- * One look at this node's PostgreSQL.
+ * One observation of this node's PostgreSQL server.
  *
- * @param postmaster its process number; empty when it is down
- * @param systemIdentifier unsigned; known whenever the data directory is present
- * @param incarnation of the data directory; empty when it has none or it is not known
- * @param position primary: end of the flushed WAL; standby: the greater of received and replayed, with the timeline that it is on; a primary
- *     that refuses the agent: somewhere on its timeline
- * @param replayLsn empty on a primary
- * @param isLocalReplayFinished a standby has replayed all WAL that it holds
- * @param epoch of the primacy that the server belongs to, as {@code SHOW quorate.epoch} tells: its own on a primary, the last one that
- *     it followed or had on a standby; {@link Epoch#NONE} before the first, and when the server does not answer
- * @param replication {@link Replication#NONE} unless it is a primary
- * @param fenceStands both directories of the standing fence are in place
- * @param isReplayPaused promoting it would stop the server
- * @param replayDelay how late a standby replays on purpose ({@code recovery_min_apply_delay}); empty when it does not
- * @param admitsClients others than the agent and replication may connect
- * @param writesHang a primary has not got any WAL onto its disk for longer than it is given, although some waits and a probe was made
- * @param version PostgreSQL's, empty when not known
+ * @param postmaster the pid of the postmaster; empty if the server is down
+ * @param systemIdentifier the unsigned system identifier; known whenever the data directory is present
+ * @param incarnation the incarnation of the data directory; empty if it has none or it is unknown
+ * @param position on a primary, the end of the flushed WAL; on a standby, the greater of the received and replayed
+ *     positions, with its timeline; on a primary that refuses the agent's connection, some position on its timeline
+ * @param replayLsn the replay position; empty on a primary
+ * @param isLocalReplayFinished whether a standby has replayed all of its local WAL
+ * @param epoch the epoch that {@code SHOW quorate.epoch} returns: a primary's own epoch, or the last one in which a
+ *     standby followed or was a primary; {@link Epoch#NONE} before the first epoch, and if the server does not respond
+ * @param replication {@link Replication#NONE} unless the server is a primary
+ * @param fenceStands whether both directories of the standing fence exist
+ * @param isReplayPaused whether WAL replay is paused, in which case a promotion would stop the server
+ * @param replayDelay the configured delay of a standby ({@code recovery_min_apply_delay}); empty if it has none
+ * @param admitsClients whether clients other than the agent and replication may connect
+ * @param writesHang whether a primary has flushed no WAL within its time limit, although WAL is pending and a write
+ *     probe was made
+ * @param version the PostgreSQL version; empty if it is unknown
  */
 public record ServerObservation(
         DataDirectory dataDirectory,
@@ -46,8 +47,9 @@ public record ServerObservation(
         String version) {
 
     /**
-     * Combines what this observation shows of the files with an earlier answer of a server that is now late. The result omits the standbys'
-     * positions and that replay had finished, because decisions must not rely on old values of these.
+     * Combines the file state in this observation with an earlier response of a server that is now slow to respond. The
+     * result omits the standbys' positions and that replay had finished, because decisions must not rely on old values
+     * of these.
      */
     public ServerObservation repeating(ServerObservation known, boolean isAdmissionOpen) {
         return new ServerObservation(

@@ -1,12 +1,12 @@
 package io.quorate.agent.observation;
 
-/** What an operator has asked of a node's own server, and the node has not begun yet. */
+/** An operator's request for a node's server that has not started yet. */
 public enum ServerRequest {
     NONE,
-    /** Read its configuration again. */
+    /** Reloads the server configuration. */
     RELOAD,
-    /** Stop, and come back as what it was. */
+    /** Restarts the server in the same role. */
     RESTART,
-    /** Give up all its data, and clone the primary's. */
+    /** Discards the node's data and clones the primary. */
     REINIT
 }

@@ -6,10 +6,11 @@ import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
 /**
- * One standby as its primary sees it. Only those that connect with the tag of an epoch are shown: clones and rewinds do not.
+ * The progress of one standby, as its primary sees it. Only connections with an epoch tag are included, which excludes
+ * clones and rewinds.
  *
- * @param epoch of the tag, which may be older than the primary's
- * @param flushed everything before it is on the standby's disk; empty until the standby has said so
- * @param isStreaming it has caught up and gets what is written as it is written
+ * @param epoch the epoch in the tag, which may be older than the primary's
+ * @param flushed the position up to which the standby has flushed WAL; empty until it has reported one
+ * @param isStreaming whether it has caught up and receives WAL as it is written
  */
 public record StandbyProgress(NodeId node, Epoch epoch, Optional<Lsn> flushed, boolean isStreaming) {}

@@ -19,7 +19,7 @@ public record StopLimit(Duration time, boolean isFixed) {
         return new StopLimit(stall, false);
     }
 
-    /** Starts the time, and returns whether work that makes progress may continue. */
+    /** Starts timing, and returns a function that reports whether work that makes progress may continue. */
     public BooleanSupplier start(LongSupplier nanoTime) {
         long start = nanoTime.getAsLong();
         return () -> !isFixed || nanoTime.getAsLong() - start < time.toNanos();

@@ -10,7 +10,7 @@ import java.util.Optional;
  * steps, so the coordinator and the caller only have to notice a holder that reports nothing new.
  */
 public final class SwitchoverActivity {
-    /** The operation of a primary that is writing out its buffers. Clients can still write. */
+    /** The operation text of a primary that is running the switchover checkpoint. Clients can still write. */
     public static final Operation CHECKPOINT = OperationCode.SWITCHOVER_CHECKPOINT.named("switchover: checkpoint");
 
     private SwitchoverActivity() {}

@@ -6,33 +6,38 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.WalPosition;
 
 /**
- * What the primary said of a standby's WAL when it was asked, because the standby did not stream or the log does not tell.
+ * The primary's assessment of a standby's WAL. The standby asks for it if it is not streaming, or if the Raft log does
+ * not determine whether it can follow.
  *
- * @param epoch of the primary that was asked
- * @param position where this node's WAL ended then: of any other the answer says nothing
- * @param reason why the standby does not stream, as far as that is known, for people
+ * @param epoch the epoch of the primary that was queried
+ * @param position the end of this node's WAL at that time; the assessment does not apply to any other position
+ * @param reason why the standby is not streaming, as far as that is known, for operators
  */
 public record UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict, String reason) {
-    /** Only {@link #DIVERGED} and {@link #WAL_GONE} say that the data cannot be gone on with. */
+    /**
+     * How the standby's WAL relates to the primary's. Only {@link #DIVERGED} and {@link #WAL_GONE} mean that the
+     * standby cannot continue with its data.
+     */
     public enum Verdict {
-        /** As {@link #FITS}, and nothing keeps the primary from sending that. */
+        /** The WAL {@link #FITS}, and nothing prevents the primary from sending the rest. */
         READY,
-        /** The WAL is a part of the primary's, which has all that follows it. */
+        /** The standby's WAL is a prefix of the primary's, and the primary has all WAL that follows it. */
         FITS,
         /**
-         * All its complete records are part of the primary's WAL, but it ends in an incomplete record that reaches beyond the primary's end or
-         * into the next segment. The standby would wait for the rest of that record, or skip the beginning of the new timeline.
+         * All complete records of the standby are part of the primary's WAL, but its WAL ends in an incomplete record
+         * that reaches beyond the primary's end or into the next segment. The standby would wait for the rest of that
+         * record, or skip the beginning of the new timeline.
          */
         INCOMPLETE_RECORD,
-        /** It goes on after the place where the primary's line left it. */
+        /** The standby's WAL continues beyond the point where the primary's timeline history forked from it. */
         DIVERGED,
-        /** It is a part of the primary's, which has removed some that follows it. */
+        /** The standby's WAL is a prefix of the primary's, but the primary has removed WAL that follows it. */
         WAL_GONE,
-        /** The primary could not be asked, or did not say. */
+        /** The primary could not be queried, or gave no result. */
         NOT_KNOWN
     }
 
-    /** Whether it was given about this very WAL by this very primary. */
+    /** Returns true if this assessment was made by the primary of the given epoch for exactly this WAL position. */
     public boolean isAbout(Epoch primary, WalPosition end) {
         return epoch.equals(primary) && position.equals(end);
     }

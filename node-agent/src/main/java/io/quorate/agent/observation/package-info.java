@@ -1,8 +1,9 @@
 /**
- * What an agent has seen: values, taken by the adapters and read by the rules.
+ * The values that describe an agent's observations. The adapters produce them, and the rules read them.
  *
- * <p>Pure: no clock, thread, IO, JDBC, Ratis, gRPC or logging may be named here. "Not known" is an empty Optional or a case of its
- * own, never a default. Start reading at {@link io.quorate.agent.observation.ServerObservation}.
+ * <p>This package has no side effects, and must not reference clocks, threads, I/O, JDBC, Ratis, gRPC or logging. An
+ * unknown value is an empty Optional or a separate case, never a default. Start reading at
+ * {@link io.quorate.agent.observation.ServerObservation}.
  */
 @NullMarked
 package io.quorate.agent.observation;

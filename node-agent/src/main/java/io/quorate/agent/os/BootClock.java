@@ -3,15 +3,15 @@ package io.quorate.agent.os;
 import java.time.Duration;
 
 /**
- * Time since the machine booted, suspended time included: the only clock that leases are compared with. Values of two machines, or
- * of two boots, mean nothing to each other. Thread-safe.
+ * Measures the time since the machine booted, including time spent suspended. This is the only clock that lease
+ * deadlines are compared with. Values from different machines or different boots are not comparable. Thread-safe.
  */
 public interface BootClock {
 
     /**
-     * Time since boot; never goes back. Its resolution may be as coarse as 10 ms, rounded down.
+     * Returns the time since boot, which never decreases. The value may be rounded down to a multiple of 10 ms.
      *
-     * @throws java.io.UncheckedIOException when the time is not known; a lease is then not safe
+     * @throws java.io.UncheckedIOException if the clock cannot be read, in which case no lease is safe
      */
     Duration now();
 }

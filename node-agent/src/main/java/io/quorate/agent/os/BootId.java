@@ -5,17 +5,21 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Names one boot of the machine: times of the boot-time clock mean something only together with it. */
+/** Identifies one boot of the machine. A value of the boot-time clock is meaningful only together with its boot ID. */
 public record BootId(String value) {
     private static final Path FILE = Path.of("/proc/sys/kernel/random/boot_id");
 
     public BootId {
         if (!value.matches("[0-9a-zA-Z-]+")) {
-            throw new IllegalArgumentException("boot id \"" + value + "\": letters, digits and hyphens are allowed");
+            throw new IllegalArgumentException("invalid value \"" + value + "\" for the boot ID: expected letters, digits and hyphens");
         }
     }
 
-    /** @throws UncheckedIOException when it is not known */
+    /**
+     * Returns the ID of the current boot.
+     *
+     * @throws UncheckedIOException if it cannot be read
+     */
     public static BootId read() {
         return read(FILE);
     }
@@ -24,7 +28,7 @@ public record BootId(String value) {
         try {
             return new BootId(Files.readString(file).strip());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read the boot id in " + file, e);
+            throw new UncheckedIOException("could not read the boot ID from " + file, e);
         }
     }
 

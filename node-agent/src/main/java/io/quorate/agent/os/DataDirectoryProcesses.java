@@ -26,14 +26,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the processes in {@code /proc}: every PostgreSQL process works in its data directory and keeps the program's name, also when
- * its postmaster has died and left it to somebody else. Others in that directory, such as a person's shell, are not touched.
+ * Finds the server's processes in {@code /proc}. Every PostgreSQL process has the data directory as its working
+ * directory and keeps the program name, even after its postmaster has died and it has been reparented. Other processes
+ * in that directory, such as a user's shell, are left alone.
  *
- * <p>Directories are compared by device and inode, so that symbolic links and bind mounts do not matter. A process whose working
- * directory may not be read belongs to another user, and PostgreSQL refuses a data directory that is not its own user's.
+ * <p>Directories are compared by device and inode, so symbolic links and bind mounts do not matter. A process whose
+ * working directory cannot be read belongs to another user, and PostgreSQL refuses to use a data directory that another
+ * user owns.
  *
- * <p>A server that was seen in the directory stays its server when another directory, or none, has taken the name: see {@link LastServer}.
- * Only such servers count while the directory holds what is not the cluster's.
+ * <p>A server that was seen in the directory is still tracked after the directory has been renamed, replaced or
+ * removed; see {@link LastServer}. While the directory holds data that does not belong to the cluster, only such a
+ * server is considered.
  */
 public final class DataDirectoryProcesses implements ServerProcesses {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectoryProcesses.class);
@@ -46,15 +49,21 @@ public final class DataDirectoryProcesses implements ServerProcesses {
     private final BooleanSupplier isOthers;
     private final LifeWatch life = new LifeWatch();
 
-    /** @param dataDirectory may be a symbolic link, and need not exist yet */
+    /**
+     * Creates a process finder that does not record the last server for the guard.
+     *
+     * @param dataDirectory the data directory, which may be a symbolic link and need not exist yet
+     */
     public DataDirectoryProcesses(Path dataDirectory) {
         this(dataDirectory, LastServer.unwritten(), () -> false);
     }
 
     /**
-     * @param last who looks for the same server shares it
-     * @param isOthers whether what has the directory's name now is somebody else's. Asked at each look, also at a lease's deadline: it waits
-     *     for nothing
+     * Creates a process finder for the given data directory.
+     *
+     * @param last the record of the last server seen, shared by all objects that track the same server
+     * @param isOthers returns true if the directory currently holds foreign data. It is called on every scan, including
+     *     at the lease deadline, so it must not block.
      */
     public DataDirectoryProcesses(Path dataDirectory, LastServer last, BooleanSupplier isOthers) {
         this.dataDirectory = dataDirectory;
@@ -62,7 +71,10 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         this.isOthers = isOthers;
     }
 
-    /** Almost always the last one, which a look at one process shows; the others are asked only when it is not. */
+    /**
+     * Returns the process ID of the postmaster. This is almost always the last known postmaster, which takes only one
+     * process to check. All processes are scanned only if that check fails.
+     */
     @Override
     public Optional<Long> postmaster() {
         Optional<Living> known = lastPostmaster();
@@ -171,7 +183,12 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         }
     }
 
-    /** @param waits false for the first pass, so that the second one finds at once what was forked meanwhile */
+    /**
+     * Sends SIGKILL to all server processes, and returns true if there were none.
+     *
+     * @param waits whether to wait for the processes to exit; false for the first pass, so that the second pass
+     *     immediately finds processes that were forked in the meantime
+     */
     private boolean isNoneLeftAfterSignals(boolean waits, long endNanos) {
         try {
             List<Living> found = living();
@@ -181,14 +198,15 @@ public final class DataDirectoryProcesses implements ServerProcesses {
             }
             return found.isEmpty();
         } catch (UncheckedIOException notKnown) {
-            // Tried again until the deadline; the last look, after it, throws for the caller to see.
+            // The caller retries until the deadline. The final scan after the deadline propagates the exception.
             return false;
         }
     }
 
     /**
-     * The postmaster first: a dead one starts no more, and needs no program to be run, as stopping it would. What it started since
-     * the scan is found by the next one. A refused signal shows by the process being found again.
+     * Kills the processes, starting with the postmaster so that it cannot fork new ones. Suspending the postmaster
+     * instead would require running an external program. The next scan finds any process that was forked after this
+     * scan, or that could not be signalled.
      */
     private void kill(List<Living> found) {
         Optional<Living> postmaster = postmasterAmong(found);
@@ -223,7 +241,10 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         return found;
     }
 
-    /** The last server's directory may be somebody else's by now: only sessions without a postmaster can be its own. */
+    /**
+     * Keeps only orphaned backends among the processes in the last server's directory. That directory may belong to
+     * another server by now, so only backends without a postmaster can be left over from the last server.
+     */
     private static List<Living> withoutStrangers(List<Living> found, String lastDirectory) {
         Set<Long> pids = found.stream().map(Living::pid).collect(Collectors.toSet());
         Predicate<Living> isOrphan = process -> isRenamed(process.pid()) && !pids.contains(process.parent());
@@ -241,28 +262,31 @@ public final class DataDirectoryProcesses implements ServerProcesses {
                         .ifPresent(found::add);
             }
         } catch (DirectoryIteratorException e) {
-            throw new UncheckedIOException("cannot list the processes in /proc", e.getCause());
+            throw new UncheckedIOException("could not list the processes in /proc", e.getCause());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot list the processes in /proc", e);
+            throw new UncheckedIOException("could not list the processes in /proc", e);
         }
         return found;
     }
 
-    /** A session that was taken for one in its first moment has renamed itself since. */
+    /**
+     * Returns the last known postmaster if it is still running. A backend that was mistaken for a postmaster just after
+     * its fork has changed its process title by now, and is excluded.
+     */
     private Optional<Living> lastPostmaster() {
         return last.get()
                 .flatMap(server -> livingAt(server.pid()).filter(process -> process.started() == server.started()))
                 .filter(process -> !isRenamed(process.pid()));
     }
 
-    /** If it is PostgreSQL's, and of a user whose processes may be looked at. */
+    /** Returns the process with this ID if it is a live PostgreSQL process that this user may inspect. */
     private static Optional<Living> livingAt(long pid) {
         ProcessStatus status = ProcessStatus.of(pid).orElse(null);
         if (status == null || status.isDead() || !status.isPostgres()) {
             return Optional.empty();
         }
-        // Taken before the check of the directory: the handle knows the start time and signals no later owner of a
-        // recycled pid.
+        // Get the handle before checking the directory. The handle records the start time, so it never signals a later
+        // process that reuses the ID.
         ProcessHandle handle = ProcessHandle.of(pid).orElse(null);
         String directory = directoryOf(pid);
         return handle == null || directory == null
@@ -270,7 +294,10 @@ public final class DataDirectoryProcesses implements ServerProcesses {
                 : Optional.of(new Living(pid, status.parent(), status.started(), directory, handle));
     }
 
-    /** Null when it has ended, or is another user's. */
+    /**
+     * Returns the device and inode of the process's working directory, or null if the process has exited or belongs to
+     * another user.
+     */
     private static @Nullable String directoryOf(long pid) {
         try {
             return keyOf(linkToDirectory(pid));
@@ -286,16 +313,19 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         return PROC.resolve(Long.toString(pid)).resolve("cwd");
     }
 
-    /** As the system tells it now. */
+    /** Returns the current path of the process's working directory, as the kernel reports it. */
     private static String nameOfDirectory(long pid) {
         try {
             return Files.readSymbolicLink(linkToDirectory(pid)).toString();
         } catch (IOException gone) {
-            return "a directory that is not known any more";
+            return "an unknown directory";
         }
     }
 
-    /** Device and inode. Null when there is no such directory, and so no server in it. */
+    /**
+     * Returns the device and inode of the directory. Returns null if the directory does not exist, in which case no
+     * server can run in it.
+     */
     private static @Nullable String keyOf(Path directory) {
         try {
             return String.valueOf(
@@ -303,13 +333,14 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         } catch (NoSuchFileException e) {
             return null;
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot look at the directory " + directory, e);
+            throw new UncheckedIOException("could not stat directory " + directory, e);
         }
     }
 
     /**
-     * A postmaster has no PostgreSQL parent, and unlike an orphaned backend it did not rename itself {@code postgres: ...}. A backend that
-     * was forked just before its postmaster died counts as one for the moment until it has: the look after it fails, and is repeated.
+     * Returns the postmaster among the given processes. A postmaster has no PostgreSQL parent and, unlike an orphaned
+     * backend, has not changed its title to {@code postgres: ...}. A backend that was forked just before its postmaster
+     * died is mistaken for a postmaster until it changes its title. The following check then fails and is repeated.
      */
     private Optional<Living> postmasterAmong(List<Living> processes) {
         Set<Long> pids = new HashSet<>();
@@ -327,7 +358,10 @@ public final class DataDirectoryProcesses implements ServerProcesses {
                 .isPresent();
     }
 
-    /** First line of postmaster.pid, which may be stale: its pid may by now belong to anybody. */
+    /**
+     * Returns the process ID in the first line of postmaster.pid. The file may be stale, so the ID may belong to an
+     * unrelated process by now.
+     */
     private Optional<Long> recordedPostmaster() {
         try {
             return LockFile.read(dataDirectory).flatMap(LockFile::pid);
@@ -336,6 +370,10 @@ public final class DataDirectoryProcesses implements ServerProcesses {
         }
     }
 
-    /** @param directory see {@link #keyOf} */
+    /**
+     * A live PostgreSQL process.
+     *
+     * @param directory the device and inode of its working directory; see {@link #keyOf}
+     */
     private record Living(long pid, long parent, long started, String directory, ProcessHandle handle) {}
 }

@@ -13,7 +13,10 @@ import java.util.stream.Stream;
 public final class DataVolumes {
     private DataVolumes() {}
 
-    /** Returns them by their use: {@code data}, {@code wal}, and {@code tablespace_OID} for each tablespace. */
+    /**
+     * Returns the directories keyed by purpose: {@code data}, {@code wal}, and {@code tablespace_OID} for each
+     * tablespace.
+     */
     public static Map<String, Path> of(Path data) throws IOException {
         Map<String, Path> directories = new LinkedHashMap<>();
         directories.put("data", data);

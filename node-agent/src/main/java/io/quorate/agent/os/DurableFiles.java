@@ -16,12 +16,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/** Writes files that are whole or not there, also after a loss of power. */
+/** Writes files atomically and durably, so that a file is either complete or absent even after a power failure. */
 public final class DurableFiles {
     private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
     private static final Set<PosixFilePermission> DIRECTORY = PosixFilePermissions.fromString("rwx------");
 
-    /** Empty for files of the agent itself. */
+    /** The owner to assign to new files, or empty for the agent's own files. */
     private final Optional<FileOwner> owner;
 
     private final boolean isSecret;
@@ -31,17 +31,19 @@ public final class DurableFiles {
         this.isSecret = isSecret;
     }
 
-    /** For files of PostgreSQL: owned by its user, and readable by nobody else. */
+    /**
+     * Returns a writer for PostgreSQL's files, which are owned by the PostgreSQL user and readable only by that user.
+     */
     public static DurableFiles ownedBy(FileOwner owner) {
         return new DurableFiles(Optional.of(owner), true);
     }
 
-    /** For files of the agent, which people may read as far as its umask lets them. */
+    /** Returns a writer for files that belong to the agent, whose permissions follow the agent's umask. */
     public static DurableFiles ofAgent() {
         return new DurableFiles(Optional.empty(), false);
     }
 
-    /** For files of the agent that nobody else may read. */
+    /** Returns a writer for secret files, which only the agent's user can read. */
     public static DurableFiles secretsOfAgent() {
         return new DurableFiles(Optional.empty(), true);
     }
@@ -58,23 +60,26 @@ public final class DurableFiles {
         }
     }
 
-    /** Replaces the file's content at one instant: a reader sees the old text or the new one. */
+    /** Replaces the file's content atomically and durably. A reader sees either the old text or the new text. */
     public void write(Path file, String text) throws IOException {
         write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The same with any content. */
+    /** Replaces the file's content with the given bytes, atomically and durably. */
     public void write(Path file, byte[] content) throws IOException {
         put(file, content, true);
         syncParent(file);
     }
 
-    /** The same for a file that every start writes anew: whether it outlives a loss of power does not matter. */
+    /**
+     * Replaces the file's content atomically, but without fsync. This is for files that are rewritten at every start
+     * and need not survive a power failure.
+     */
     public void writeForThisRun(Path file, String text) throws IOException {
         writeForThisRun(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The same with any content. */
+    /** Replaces the file's content with the given bytes atomically, but without fsync. */
     public void writeForThisRun(Path file, byte[] content) throws IOException {
         put(file, content, false);
     }
@@ -96,7 +101,7 @@ public final class DurableFiles {
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 
-    /** Writes only when the text differs from what stands there; true when it did. */
+    /** Writes the file durably if its content differs from the text. Returns true if the file was written. */
     public boolean writeChanged(Path file, String text) throws IOException {
         byte[] content = text.getBytes(StandardCharsets.UTF_8);
         boolean differs = !holds(file, content);
@@ -106,12 +111,14 @@ public final class DurableFiles {
         return differs;
     }
 
-    /** {@link #writeChanged} for what every start writes anew. */
+    /** Works like {@link #writeChanged}, but without fsync, for files that are rewritten at every start. */
     public boolean writeChangedForThisRun(Path file, String text) throws IOException {
         return writeChangedForThisRun(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The same with any content. */
+    /**
+     * Writes the file without fsync if its content differs from the given bytes. Returns true if the file was written.
+     */
     public boolean writeChangedForThisRun(Path file, byte[] content) throws IOException {
         boolean differs = !holds(file, content);
         if (differs) {
@@ -121,11 +128,11 @@ public final class DurableFiles {
     }
 
     private static boolean holds(Path file, byte[] content) throws IOException {
-        // By bytes: after a loss of power a file may hold anything.
+        // Compare bytes, because the file may not be valid text after a power failure.
         return Files.exists(file) && Arrays.equals(Files.readAllBytes(file), content);
     }
 
-    /** Makes the directory, and those above it, if it is missing. */
+    /** Creates the directory and any missing parent directories. */
     public void makeDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
@@ -139,7 +146,7 @@ public final class DurableFiles {
         syncParent(directory);
     }
 
-    /** A copy whose content is durable; its name is so after {@link #syncDirectory}. */
+    /** Copies a file and syncs its content. The directory entry is durable only after {@link #syncDirectory}. */
     public void copy(Path from, Path to) throws IOException {
         Files.copy(from, to);
         Files.setPosixFilePermissions(to, FILE);
@@ -155,7 +162,7 @@ public final class DurableFiles {
         }
     }
 
-    /** Renames within one file system; both parents are durable afterwards. */
+    /** Renames a file atomically within one file system, and syncs both parent directories. */
     public void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         syncParent(from);
@@ -163,7 +170,7 @@ public final class DurableFiles {
     }
 
     private static void syncParent(Path path) throws IOException {
-        Path parent = Objects.requireNonNull(path.toAbsolutePath().getParent(), "a file lies in a directory");
+        Path parent = Objects.requireNonNull(path.toAbsolutePath().getParent(), "the file has no parent directory");
         syncDirectory(parent);
     }
 

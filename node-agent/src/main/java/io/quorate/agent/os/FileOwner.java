@@ -7,8 +7,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 
 /**
- * The owner that files of a data directory must have. The agent and PostgreSQL usually run as the same user, and nothing is to be
- * done; an agent that runs as root hands over what it creates. Thread-safe.
+ * Assigns the owner that the files of a data directory must have. The agent and PostgreSQL usually run as the same
+ * user, and then nothing needs to change. An agent that runs as root changes the owner of the files that it creates.
+ * Thread-safe.
  */
 public final class FileOwner {
     private final Path model;
@@ -17,12 +18,19 @@ public final class FileOwner {
         this.model = model;
     }
 
-    /** The owner of this file or directory, looked up at each use; of its nearest existing parent while it does not exist. */
+    /**
+     * Returns the owner of the given file or directory, which is looked up on each use. While the path does not exist,
+     * the owner of its nearest existing parent is used.
+     */
     public static FileOwner of(Path path) {
         return new FileOwner(path);
     }
 
-    /** @throws IOException also if this process may not change the owner and would have to */
+    /**
+     * Changes the owner and group of a newly created file, if its owner differs from the required one.
+     *
+     * @throws IOException if an I/O error occurs, or this process is not permitted to make the change
+     */
     public void give(Path created) throws IOException {
         PosixFileAttributes wanted = attributes(nearestExisting(created));
         PosixFileAttributes present = attributes(created);

@@ -8,11 +8,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A directory with all that is in it. */
+/** Removes directory trees. */
 public final class FileTree {
     private FileTree() {}
 
-    /** Links are removed, and what they lead to stays. */
+    /** Removes the directory and everything in it. Symbolic links are removed but not followed. */
     public static void remove(Path directory) throws IOException {
         List<Path> deepestFirst;
         try (Stream<Path> tree = Files.walk(directory)) {

@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server that was seen last in a data directory. It goes on when that directory is renamed, removed or covered by another file
- * system; so it is known by its process, and its directory by more than a name. Written down in the lease directory, where the guards read it
- * (see guard.sh) and the next agent does. Thread-safe; only {@link #saw} waits for the file system.
+ * Remembers the server that was last seen in a data directory. A server keeps running when its directory is renamed,
+ * removed or hidden by a mount, so it is identified by its process, and its directory by device and inode. The record
+ * is stored in the lease directory, where the guards (see guard.sh) and the next agent read it. Thread-safe; only
+ * {@link #saw} blocks on the file system.
  */
 public final class LastServer {
     private static final Logger LOG = LoggerFactory.getLogger(LastServer.class);
@@ -36,10 +37,10 @@ public final class LastServer {
     }
 
     /**
-     * Begins with what an earlier agent has written in this boot.
+     * Loads the record that an earlier agent wrote since the last boot, if there is one.
      *
-     * @param leaseDirectory need not exist yet: nothing is written before it does
-     * @throws UncheckedIOException when it cannot be read
+     * @param leaseDirectory the directory of the record; it need not exist yet, and nothing is written until it does
+     * @throws UncheckedIOException if the record cannot be read
      */
     public static LastServer in(Path leaseDirectory, BootId boot) {
         Path file = leaseDirectory.resolve("postmaster");
@@ -49,16 +50,19 @@ public final class LastServer {
         } catch (NoSuchFileException none) {
             return new LastServer(Optional.of(file), boot.value(), Optional.empty());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read which server ran last in " + file, e);
+            throw new UncheckedIOException("could not read the record of the last server from " + file, e);
         }
     }
 
-    /** For processes that no guard watches. */
+    /** Returns an in-memory record, for processes that no guard watches. */
     static LastServer unwritten() {
         return new LastServer(Optional.empty(), "", Optional.empty());
     }
 
-    /** Empty for another boot, whose processes are gone, and for what nobody here has written. */
+    /**
+     * Parses the stored record. Returns empty if it is malformed, or is from an earlier boot, whose processes no longer
+     * exist.
+     */
     private static Optional<Seen> parse(String line, BootId boot) {
         Matcher matcher = LINE.matcher(line);
         if (!matcher.matches() || !matcher.group(1).equals(boot.value())) {
@@ -69,7 +73,7 @@ public final class LastServer {
         return Optional.of(seen.isRunning() ? seen.witnessed() : seen);
     }
 
-    /** Its postmaster lives. */
+    /** Returns true if the postmaster of the last server is still running. */
     public boolean isRunning() {
         return last.filter(Seen::isRunning).isPresent();
     }
@@ -83,7 +87,7 @@ public final class LastServer {
         return gone.equals(last) ? Optional.empty() : last;
     }
 
-    /** From now on this is the last one. What cannot be written down is tried again with the next call. */
+    /** Records the given server as the last one seen. If the record cannot be written, the next call tries again. */
     synchronized void saw(Seen server) {
         boolean isKnown = get().filter(server::isSameProcess).isPresent();
         if (isKnown && isWritten) {
@@ -94,12 +98,15 @@ public final class LastServer {
         isWritten = file.isEmpty() || write(file.get(), server);
     }
 
-    /** Whether the guards know the last one. */
+    /** Returns true if the last server has been recorded in the file that the guards read. */
     synchronized boolean isWritten() {
         return isWritten;
     }
 
-    /** Nothing is left of it. The file stays: it names a process that nobody can be taken for. */
+    /**
+     * Forgets a server whose processes have all exited. The file is left in place, because no other process can match
+     * the process ID and start time in it.
+     */
     void forget(Seen server) {
         gone = Optional.of(server);
     }
@@ -114,7 +121,7 @@ public final class LastServer {
             return true;
         } catch (IOException e) {
             if (!isRefused) {
-                LOG.atWarn().setCause(e).log("the guards cannot be told which server runs, in {}", target);
+                LOG.atWarn().setCause(e).log("could not record the running server for the guards in {}", target);
             }
             isRefused = true;
             return false;
@@ -122,12 +129,13 @@ public final class LastServer {
     }
 
     /**
-     * One life of the server.
+     * Identifies one run of the server.
      *
-     * @param pid of the postmaster
-     * @param started see {@link ProcessStatus#started}
-     * @param directory device and inode of the one that its processes work in
-     * @param isWitnessed this agent has seen the postmaster living. Otherwise the inode may have been given to another directory since.
+     * @param pid the process ID of the postmaster
+     * @param started the start time of the postmaster; see {@link ProcessStatus#started}
+     * @param directory the device and inode of the working directory of the server's processes
+     * @param isWitnessed true if this agent has seen the postmaster running; otherwise the inode may have been reused
+     *     for another directory
      */
     record Seen(long pid, long started, String directory, boolean isWitnessed) {
         Seen witnessed() {

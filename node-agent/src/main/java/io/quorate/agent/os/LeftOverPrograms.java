@@ -19,11 +19,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Programs that change a data directory and may outlive the agent that started them. Each carries a mark in its environment, which
- * its children inherit: it needs no record that could be lost, and no recycled pid is mistaken for one. Thread-safe.
+ * Finds and kills programs that modify a data directory and may have outlived the agent that started them. Each such
+ * program has a marker variable in its environment, which its children inherit. This needs no record that could be
+ * lost, and a reused process ID is never mistaken for such a program. Thread-safe.
  */
 public final class LeftOverPrograms {
-    /** Begins with PG, so that nothing that an agent inherited is handed on under this name (see {@link Programs}). */
+    /**
+     * The name of the marker variable. It starts with PG so that {@link Programs} never passes on a value that the
+     * agent itself inherited.
+     */
     private static final String VARIABLE = "PG_QUORATE_WORKS_ON";
 
     private static final Path PROC = Path.of("/proc");
@@ -39,7 +43,10 @@ public final class LeftOverPrograms {
         this.variable = (VARIABLE + "=" + value + "\0").getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** In which encoding Java hands an environment on depends on the locale, and the next agent's may be another. */
+    /**
+     * Escapes the non-ASCII characters of the path. Java encodes the environment according to the locale, and the next
+     * agent may run with a different locale.
+     */
     private static String inAscii(String path) {
         StringBuilder text = new StringBuilder();
         path.chars().forEach(letter -> {
@@ -52,16 +59,16 @@ public final class LeftOverPrograms {
         return text.toString();
     }
 
-    /** What the environment of such a program must contain. */
+    /** Returns the environment variables that mark a program as working on this data directory. */
     public Map<String, String> mark() {
         return Map.of(VARIABLE, value);
     }
 
     /**
-     * Those that live, zombies left out. A process whose environment may not be read belongs to another user, who may not write to the
-     * data directory.
+     * Returns the IDs of all marked processes, excluding zombies. A process whose environment cannot be read belongs to
+     * another user, who cannot write to the data directory.
      *
-     * @throws UncheckedIOException when it is not known
+     * @throws UncheckedIOException if the processes cannot be listed
      */
     public List<Long> all() {
         List<Long> found = new ArrayList<>();
@@ -73,18 +80,19 @@ public final class LeftOverPrograms {
                 }
             }
         } catch (DirectoryIteratorException e) {
-            throw new UncheckedIOException("cannot list the processes in /proc", e.getCause());
+            throw new UncheckedIOException("could not list the processes in /proc", e.getCause());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot list the processes in /proc", e);
+            throw new UncheckedIOException("could not list the processes in /proc", e);
         }
         return found;
     }
 
     /**
-     * SIGKILL until none is left; they hold nothing that is worth a polite end.
+     * Sends SIGKILL to the marked processes until none is left. They have no state that a clean shutdown would
+     * preserve.
      *
-     * @return those that were found; empty when there was none
-     * @throws IOException when some are left at the deadline, or it is not known
+     * @return the IDs of the processes that were found; empty if there were none
+     * @throws IOException if processes remain at the deadline, or cannot be listed
      */
     public List<Long> endAll(Duration deadline) throws IOException, InterruptedException {
         long start = System.nanoTime();
@@ -92,8 +100,7 @@ public final class LeftOverPrograms {
         try {
             for (List<Long> found = surelyAll(); !found.isEmpty(); found = surelyAll()) {
                 if (System.nanoTime() - start >= deadline.toNanos()) {
-                    throw new IOException("programs of an earlier agent that work on " + dataDirectory
-                            + " do not end: processes " + found);
+                    throw new IOException("could not kill the programs that an earlier agent started on " + dataDirectory + ": processes " + found + " are still running");
                 }
                 for (long pid : found) {
                     kill(pid);
@@ -109,13 +116,15 @@ public final class LeftOverPrograms {
             return ended;
         } catch (UncheckedIOException e) {
             throw new IOException(
-                    "whether programs of an earlier agent still work on " + dataDirectory + " is not known: "
-                            + e.getMessage(),
+                    "could not determine whether programs that an earlier agent started are still working on " + dataDirectory + ": " + e.getMessage(),
                     e);
         }
     }
 
-    /** In the instant in which a process begins to run another program (execve) its environment looks empty. */
+    /**
+     * Lists the marked processes, and scans a second time if there are none. The environment of a process appears empty
+     * while it calls execve.
+     */
     private List<Long> surelyAll() {
         List<Long> found = all();
         if (found.isEmpty()) {
@@ -125,7 +134,10 @@ public final class LeftOverPrograms {
         return found;
     }
 
-    /** The handle is taken first, and knows the start time: it signals no later owner of the pid. */
+    /**
+     * Kills the process if it is still marked. The handle is obtained first and records the start time, so a later
+     * process that reuses the ID is never signalled.
+     */
     private void kill(long pid) throws IOException {
         Optional<ProcessHandle> handle = ProcessHandle.of(pid);
         if (handle.isPresent() && contains(environmentOf(pid), variable)) {
@@ -137,7 +149,10 @@ public final class LeftOverPrograms {
         return ProcessStatus.of(pid).filter(status -> !status.isDead()).isPresent();
     }
 
-    /** As the program was started; empty for threads of the kernel, and for what has gone. */
+    /**
+     * Returns the initial environment of the process. The result is empty for kernel threads and for processes that
+     * have exited.
+     */
     private static byte[] environmentOf(long pid) throws IOException {
         Path process = PROC.resolve(Long.toString(pid));
         try {
@@ -152,7 +167,10 @@ public final class LeftOverPrograms {
         }
     }
 
-    /** Not so the kernel's threads, nor what has gone: neither has an environment, which Java tells in the system's language only. */
+    /**
+     * Returns false for kernel threads and for processes that have exited. Neither has an environment, but Java reports
+     * that only through a localized error message.
+     */
     private static boolean runsProgram(Path process) throws IOException {
         try {
             return !Files.readSymbolicLink(process.resolve("exe")).toString().isEmpty();
@@ -161,7 +179,7 @@ public final class LeftOverPrograms {
         }
     }
 
-    /** As a whole variable: at the beginning, or after the end of another one. */
+    /** Returns true if the environment contains the given entry as a whole variable, not as the end of another one. */
     private static boolean contains(byte[] environment, byte[] wanted) {
         int start = 0;
         while (start + wanted.length <= environment.length) {

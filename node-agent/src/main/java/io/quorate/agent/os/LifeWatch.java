@@ -10,11 +10,15 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells again and again whether one process lives, from a file of its that stays open: it costs a third of opening it each time, and a
- * later process that happens to have its pid is not taken for it. It is no channel, which an interrupt would close. Thread-safe.
+ * Checks repeatedly whether one process is alive, by keeping its {@code /proc/PID/stat} file open. This costs a third
+ * as much as opening the file each time, and a later process that reuses the ID is not mistaken for the watched one.
+ * The file is not read through a channel, because an interrupt would close a channel. Thread-safe.
  */
 final class LifeWatch {
-    /** Longer than pid, name and state, and shorter than the file. */
+    /**
+     * The number of bytes to read, which covers the process ID, name and state, and is less than the length of the
+     * file.
+     */
     private static final int BEGINNING = 64;
 
     private static final long NEVER = -1;
@@ -25,9 +29,9 @@ final class LifeWatch {
     private @Nullable RandomAccessFile stat;
 
     /**
-     * A zombie does not live.
+     * Returns true if the process exists and is not a zombie.
      *
-     * @throws UncheckedIOException when it is not known
+     * @throws UncheckedIOException if the state of the process cannot be determined
      */
     synchronized boolean isAlive(long pid) {
         try {
@@ -44,7 +48,7 @@ final class LifeWatch {
             return false;
         } catch (IOException e) {
             forget();
-            throw new UncheckedIOException("cannot tell whether process " + pid + " lives", e);
+            throw new UncheckedIOException("could not determine whether process " + pid + " is alive", e);
         }
     }
 
@@ -53,7 +57,7 @@ final class LifeWatch {
         try {
             return new RandomAccessFile(path.toFile(), "r");
         } catch (FileNotFoundException e) {
-            // Also thrown when the agent has no descriptor left.
+            // This exception is also thrown when the agent has run out of file descriptors.
             if (Files.notExists(path)) {
                 return null;
             }
@@ -67,7 +71,8 @@ final class LifeWatch {
             file.seek(0);
             length = file.read(buffer);
         } catch (IOException e) {
-            // That it has gone is told in the system's language only. Its number may be another's by now.
+            // Java reports an exited process only through a localized message, so check again. The process ID may have
+            // been reused by now.
             if (ProcessStatus.of(watched)
                     .filter(status -> status.started() == started)
                     .isEmpty()) {
@@ -76,7 +81,7 @@ final class LifeWatch {
             throw e;
         }
         if (length < buffer.length) {
-            throw new IOException("only " + length + " bytes");
+            throw new IOException("could read only " + length + " bytes of the process's stat file");
         }
         return !ProcessStatus.isDead(ProcessStatus.stateIn(new String(buffer, StandardCharsets.ISO_8859_1)));
     }
@@ -86,7 +91,7 @@ final class LifeWatch {
             try {
                 stat.close();
             } catch (IOException e) {
-                // It was open for reading only: nothing is lost.
+                // The file was open only for reading, so no data is lost.
             }
         }
         stat = null;

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a server writes of itself into its data directory, {@code postmaster.pid} (PostgreSQL's src/include/utils/pidfile.h). It may be left
- * over, and after a loss of power hold anything; its second line is a path, in any encoding.
+ * The contents of {@code postmaster.pid}, which a server writes into its data directory (see
+ * src/include/utils/pidfile.h in PostgreSQL). The file may be stale, and may contain garbage after a power failure. Its
+ * second line is a path in an unknown encoding.
  */
 public record LockFile(List<String> lines) {
     private static final int PORT = 3;
@@ -22,7 +23,7 @@ public record LockFile(List<String> lines) {
         return dataDirectory.resolve("postmaster.pid");
     }
 
-    /** Empty when there is none. */
+    /** Reads the lock file of the data directory. Returns empty if the file does not exist. */
     public static Optional<LockFile> read(Path dataDirectory) throws IOException {
         try {
             return Optional.of(new LockFile(
@@ -32,7 +33,10 @@ public record LockFile(List<String> lines) {
         }
     }
 
-    /** Also that of a server for one person, which has a sign before it. Empty where PostgreSQL finds none, and refuses to start. */
+    /**
+     * Returns the process ID, including that of a single-user server, which is stored as a negative number. Returns
+     * empty if the first line is not a valid ID, in which case PostgreSQL refuses to start.
+     */
     public Optional<Long> pid() {
         return line(0).filter(line -> line.matches("-?0*[1-9][0-9]{0,9}")).map(line -> Math.abs(Long.parseLong(line)));
     }
@@ -41,7 +45,7 @@ public record LockFile(List<String> lines) {
         return line(PORT);
     }
 
-    /** Such as {@code starting}, {@code ready} or {@code standby}. */
+    /** Returns the postmaster's status, such as {@code starting}, {@code ready} or {@code standby}. */
     public Optional<String> status() {
         return line(STATUS);
     }

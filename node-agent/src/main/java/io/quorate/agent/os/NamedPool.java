@@ -5,7 +5,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A bounded pool of named threads. */
+/** A fixed-size pool of named daemon threads with a bounded queue. */
 public final class NamedPool implements AutoCloseable {
     private static final int QUEUE_LIMIT = 1000;
 

@@ -3,7 +3,10 @@ package io.quorate.agent.os;
 import java.util.Arrays;
 import java.util.function.Consumer;
 
-/** Cuts what a program writes into lines. A line is handed on without its end; of an overlong one only the beginning. */
+/**
+ * Splits a program's output into lines. Each line is passed on without its terminator, and overlong lines are
+ * truncated.
+ */
 final class OutputLines {
     private static final int LONGEST = 16 * 1024;
 

@@ -5,7 +5,10 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** Reads a stream to its end in a thread of its own and keeps the last bytes, so that a talkative program never blocks. */
+/**
+ * Reads a stream to its end on a separate thread and keeps the last bytes, so that a program with a lot of output never
+ * blocks.
+ */
 final class OutputTail {
     private final byte[] kept;
     private final OutputLines lines;
@@ -18,7 +21,11 @@ final class OutputTail {
         this.reader = DaemonThreads.create("output-of-" + program, () -> drain(stream));
     }
 
-    /** @param lines is told every line, on the reading thread */
+    /**
+     * Starts reading the stream.
+     *
+     * @param lines receives every line, on the reading thread
+     */
     static OutputTail follow(InputStream stream, int limit, String program, OutputLines lines) {
         OutputTail tail = new OutputTail(stream, limit, program, lines);
         tail.reader.start();
@@ -26,9 +33,10 @@ final class OutputTail {
     }
 
     /**
-     * Waits until the stream has ended; a grandchild that holds it open does not delay the caller beyond the limit.
+     * Waits for the end of the stream. A grandchild process that keeps the stream open does not delay the caller beyond
+     * the limit.
      *
-     * @return whether it has ended
+     * @return true if the stream has ended
      */
     boolean awaitEnd(Duration limit) throws InterruptedException {
         reader.join(Math.max(1, limit.toMillis()));
@@ -52,7 +60,7 @@ final class OutputTail {
                 lines.add(buffer, count);
             }
         } catch (IOException e) {
-            String note = "(its output could not be read to the end: " + e.getMessage() + ")";
+            String note = "(could not read the rest of the program's output: " + e.getMessage() + ")";
             byte[] bytes = note.getBytes(StandardCharsets.UTF_8);
             keep(bytes, bytes.length);
         }

@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * The boot-time clock as {@code /proc/uptime} shows it (proc(5)), 10 ms fine: Java's own monotonic clock stops while a machine is
- * suspended.
+ * Reads the boot-time clock from {@code /proc/uptime} (proc(5)), with a resolution of 10 ms. Java's own monotonic clock
+ * is unsuitable because it stops while the machine is suspended.
  *
- * <p>The file stays open, so that a process that has no descriptor left still knows the time. It is no channel, which an interrupt
- * would close.
+ * <p>The file stays open, so the clock still works when the process has run out of file descriptors. It is not read
+ * through a channel, because an interrupt would close a channel.
  */
 public final class ProcUptimeClock implements BootClock {
     private static final int MILLIS_PER_TICK = 10;
@@ -21,7 +21,11 @@ public final class ProcUptimeClock implements BootClock {
     private final byte[] buffer = new byte[64];
     private Duration latest = Duration.ZERO;
 
-    /** @throws UncheckedIOException when this system has no such file */
+    /**
+     * Opens {@code /proc/uptime}.
+     *
+     * @throws UncheckedIOException if the file does not exist on this system
+     */
     public ProcUptimeClock() {
         this(Path.of("/proc/uptime"));
     }
@@ -30,11 +34,14 @@ public final class ProcUptimeClock implements BootClock {
         try {
             uptime = new RandomAccessFile(file.toFile(), "r");
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot open /proc/uptime, which leases need: is /proc mounted?", e);
+            throw new UncheckedIOException("could not open /proc/uptime, which is required for leases: check that /proc is mounted", e);
         }
     }
 
-    /** Takes some microseconds; the lock is held for two system calls and next to nothing else. */
+    /**
+     * Returns the time since boot. This takes a few microseconds; the lock is held for little more than two system
+     * calls.
+     */
     @Override
     public Duration now() {
         synchronized (uptime) {
@@ -46,16 +53,18 @@ public final class ProcUptimeClock implements BootClock {
                 latest = now;
                 return now;
             } catch (IOException e) {
-                throw new UncheckedIOException("cannot read /proc/uptime", e);
+                throw new UncheckedIOException("could not read /proc/uptime", e);
             }
         }
     }
 
-    /** The kernel's never does that; what a container is shown in its place may, and would make a lease last that has passed. */
+    /**
+     * Fails if the clock has gone backwards. The kernel's clock never does, but a container's emulated file can, and
+     * that would extend an expired lease.
+     */
     private void requireNoStepBack(Duration now) throws IOException {
         if (now.isZero() || now.compareTo(latest) < 0) {
-            throw new IOException("it went from " + latest.toMillis() + " ms to " + now.toMillis()
-                    + " ms: in a container that is lxcfs, whose file must not cover the kernel's");
+            throw new IOException("the uptime went from " + latest.toMillis() + " ms to " + now.toMillis() + " ms: in a container this is caused by lxcfs, which must not be mounted over /proc/uptime");
         }
     }
 
@@ -64,14 +73,14 @@ public final class ProcUptimeClock implements BootClock {
         int blank = text.indexOf(' ');
         if (point < 1 || blank != point + 3 || text.startsWith("-")) {
             throw new UncheckedIOException(
-                    new IOException("/proc/uptime is \"" + text + "\": expected are seconds with two decimals"));
+                    new IOException("invalid value \"" + text + "\" in /proc/uptime: expected seconds with two decimal places"));
         }
         try {
             long seconds = Long.parseLong(text.substring(0, point));
             return Duration.ofSeconds(seconds)
                     .plusMillis(Long.parseLong(text.substring(point + 1, blank)) * MILLIS_PER_TICK);
         } catch (NumberFormatException e) {
-            throw new UncheckedIOException(new IOException("/proc/uptime is \"" + text + "\"", e));
+            throw new UncheckedIOException(new IOException("invalid value \"" + text + "\" in /proc/uptime", e));
         }
     }
 }

@@ -14,15 +14,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The part of {@code /proc/PID/stat} that tells who a process is (proc(5)).
+ * The fields of {@code /proc/PID/stat} that identify a process (proc(5)).
  *
- * @param program name of the executed file, which argv's renaming leaves alone
- * @param state R, S, D, T, Z and the others
- * @param parent pid of the parent; 1, or that of a subreaper, for an orphan
- * @param started when, in ticks of the boot-time clock: together with the pid it is a process's own
+ * @param program the name of the executable, which does not change when the process changes its title
+ * @param state the process state, such as R, S, D, T or Z
+ * @param parent the parent's process ID; for an orphan, 1 or the ID of a subreaper
+ * @param started the start time in clock ticks since boot, which together with the process ID identifies a process
+ *     uniquely
  */
 public record ProcessStatus(String program, char state, long parent, long started) {
-    /** Counted from the first field after the name. */
+    /** The index of the start time, counted from the first field after the program name. */
     private static final int STARTED = 19;
 
     private static final int LAST_FIELD = STARTED + 2;
@@ -31,24 +32,29 @@ public record ProcessStatus(String program, char state, long parent, long starte
     private static final int LOOKS_AT_ARGUMENTS = 10;
     private static final int LOOKS_AT_FILE = 2;
 
-    /** Up to PostgreSQL 15 the distribution also has a link with the second name. */
+    /**
+     * The names of the server executable. Up to PostgreSQL 15, {@code postmaster} is installed as a link to
+     * {@code postgres}.
+     */
     private static final Set<String> POSTGRES_PROGRAMS = Set.of("postgres", "postmaster");
 
     private static final String ALLOWED_PROCESSORS = "Cpus_allowed:";
 
     /**
-     * Empty when there is no such process (any more).
+     * Returns the status of the process, or empty if the process does not exist.
      *
-     * @throws UncheckedIOException when it is not known, for example because the agent has no file descriptor left
+     * @throws UncheckedIOException if the status cannot be read, for example because the agent has run out of file
+     *     descriptors
      */
     public static Optional<ProcessStatus> of(long pid) {
         return read(pid, "stat").map(stat -> parse(new String(stat, StandardCharsets.ISO_8859_1)));
     }
 
     /**
-     * What the process was started with, or has renamed itself to; no element when it is a zombie or has gone.
+     * Returns the command line of the process, or the title that it has set. The list is empty for a zombie or a
+     * process that has exited.
      *
-     * @throws UncheckedIOException when it is not known
+     * @throws UncheckedIOException if the command line cannot be read
      */
     public static List<String> argumentsOf(long pid) {
         String line = new String(read(pid, "cmdline").orElse(new byte[0]), StandardCharsets.UTF_8);
@@ -56,10 +62,10 @@ public record ProcessStatus(String program, char state, long parent, long starte
     }
 
     /**
-     * The same of a process that may be executing a program just now, when its arguments read as none for a moment. Waits for up to 10 ms
-     * when there are none.
+     * Returns the command line of a process that may be calling execve, during which its command line is briefly empty.
+     * Retries for up to 10 ms while the command line is empty.
      *
-     * @throws UncheckedIOException when it is not known
+     * @throws UncheckedIOException if the command line cannot be read
      */
     public static List<String> settledArgumentsOf(long pid) {
         List<String> arguments = argumentsOf(pid);
@@ -71,10 +77,10 @@ public record ProcessStatus(String program, char state, long parent, long starte
     }
 
     /**
-     * Returns the children of a single-threaded process without scanning {@code /proc}. The list is empty if the process has exited, or
-     * if the kernel was built without {@code CONFIG_PROC_CHILDREN}.
+     * Returns the children of a single-threaded process without scanning {@code /proc}. The list is empty if the
+     * process has exited, or if the kernel was built without {@code CONFIG_PROC_CHILDREN}.
      *
-     * @throws UncheckedIOException when it is not known
+     * @throws UncheckedIOException if the children cannot be read
      */
     public static List<Long> childrenOf(long pid) {
         return Arrays.stream(readText(pid, "task/" + pid + "/children").split(" "))
@@ -86,7 +92,7 @@ public record ProcessStatus(String program, char state, long parent, long starte
     /**
      * Returns how many processors the process may use, and 1 if it has exited.
      *
-     * @throws UncheckedIOException when it is not known
+     * @throws UncheckedIOException if the status of the process cannot be read
      */
     public static int processorsOf(long pid) {
         int allowed = readText(pid, "status")
@@ -104,8 +110,9 @@ public record ProcessStatus(String program, char state, long parent, long starte
     }
 
     /**
-     * A process may go between the opening and the reading of its file. Java has no exception of its own for that (ESRCH), and tells it in
-     * the system's language: so its directory is looked for.
+     * Reads a file in {@code /proc/PID}, or returns empty if the process has exited. A process can exit between the
+     * open and the read. Java reports that error (ESRCH) only through a localized message, so this method checks
+     * whether the process's directory still exists.
      */
     private static Optional<byte[]> read(long pid, String name) {
         Path process = Path.of("/proc", Long.toString(pid));
@@ -118,9 +125,9 @@ public record ProcessStatus(String program, char state, long parent, long starte
                 if (Files.notExists(process)) {
                     return Optional.empty();
                 }
-                // Its number may have become another's in that moment.
+                // The process ID may have just been reused, so try once more.
                 if (look == LOOKS_AT_FILE) {
-                    throw new UncheckedIOException("cannot read " + name + " of process " + pid, e);
+                    throw new UncheckedIOException("could not read the " + name + " file of process " + pid, e);
                 }
             }
         }
@@ -137,12 +144,15 @@ public record ProcessStatus(String program, char state, long parent, long starte
                 Long.parseLong(rest[STARTED]));
     }
 
-    /** The state in a beginning of the file that is long enough for it. */
+    /** Extracts the process state from a prefix of the stat file, which must be long enough to contain it. */
     static char stateIn(String beginning) {
         return beginning.charAt(endOfName(beginning) + 2);
     }
 
-    /** The name stands in parentheses and may hold any character, parentheses and blanks included: the last one closes it. */
+    /**
+     * Returns the index of the parenthesis that closes the program name. The name may itself contain parentheses and
+     * spaces, so this is the last one.
+     */
     private static int endOfName(String stat) {
         return stat.lastIndexOf(')');
     }
@@ -157,7 +167,10 @@ public record ProcessStatus(String program, char state, long parent, long starte
         return state == 'R';
     }
 
-    /** It has ended and waits for its parent to take note, which in a small container may take for ever. */
+    /**
+     * Returns true if the process has exited but has not been reaped by its parent. In a minimal container, it may
+     * never be reaped.
+     */
     public boolean isDead() {
         return isDead(state);
     }
@@ -166,12 +179,12 @@ public record ProcessStatus(String program, char state, long parent, long starte
         return state == 'Z' || state == 'X' || state == 'x';
     }
 
-    /** It waits in the kernel, or was stopped there. */
+    /** Returns true if the process is sleeping in the kernel or is stopped. */
     public boolean isAsleep() {
         return state == 'S' || state == 'D' || isStopped();
     }
 
-    /** It exists and does nothing until somebody continues it. */
+    /** Returns true if the process was stopped by a signal or a tracer, and does not run until it is continued. */
     public boolean isStopped() {
         return state == 'T' || state == 't';
     }

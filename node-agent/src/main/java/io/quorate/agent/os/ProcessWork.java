@@ -27,12 +27,15 @@ import java.util.stream.Stream;
  * A process that is stopped, waits for a lock, polls while idle, or waits for a disk that completes nothing has not worked. Not thread-safe.
  */
 public final class ProcessWork implements Progress {
-    /** Less than a page is a log message or a keepalive. */
+    /** A write of less than one page is only a log message or a keepalive, and does not count as progress. */
     private static final long PAGE_BYTES = 8192;
 
     private static final long READ_BYTES = 1 << 20;
 
-    /** 50 ms, and at least 1% of the interval: more than a process needs for polling. */
+    /**
+     * The least CPU time that counts as progress: 50 ms, and at least 1% of the interval. That is more than a process
+     * needs for polling.
+     */
     private static final long CPU_TICKS = 5;
 
     /** Positions of {@code utime} and {@code stime} in {@code stat}, counted from the state. */
@@ -46,7 +49,11 @@ public final class ProcessWork implements Progress {
     private long intervalsWithWork;
     private long bytesWritten;
 
-    /** @param processes returns the process IDs to measure; it is called for every measurement */
+    /**
+     * Creates a measure that counts both I/O and computation as progress.
+     *
+     * @param processes returns the process IDs to measure; it is called for every measurement
+     */
     public ProcessWork(Supplier<? extends Collection<Long>> processes) {
         this(processes, true);
     }

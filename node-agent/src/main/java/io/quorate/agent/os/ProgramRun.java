@@ -1,12 +1,12 @@
 package io.quorate.agent.os;
 
 /**
- * How a program's run ended.
+ * The result of running a program.
  *
- * @param exitCode its exit code; of no meaning when it was ended at its deadline
- * @param output the end of what it wrote to standard output and standard error, in the order in which it arrived
- * @param isTimedOut it was still running at the deadline, and was killed
- * @param isReadToEnd nothing that it wrote after {@code output} is missing; what a program did not say proves nothing otherwise
+ * @param exitCode the exit code, which is meaningless if the program was killed at its deadline
+ * @param output the last part of its standard output and standard error, in order of arrival
+ * @param isTimedOut true if the program was still running at the deadline and was killed
+ * @param isReadToEnd true if the output was read to its end; otherwise the absence of a message proves nothing
  */
 public record ProgramRun(int exitCode, String output, boolean isTimedOut, boolean isReadToEnd) {
 
@@ -14,9 +14,9 @@ public record ProgramRun(int exitCode, String output, boolean isTimedOut, boolea
         return !isTimedOut && exitCode == 0;
     }
 
-    /** For messages: how it ended, and the last words. */
+    /** Describes how the program exited, followed by its last output, for use in messages. */
     public String summary() {
-        String end = isTimedOut ? "did not end within its deadline and was killed" : "ended with code " + exitCode;
+        String end = isTimedOut ? "timed out and was killed" : "exited with code " + exitCode;
         return output.isBlank() ? end : end + ": " + output.strip();
     }
 }

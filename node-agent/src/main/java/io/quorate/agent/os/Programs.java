@@ -12,15 +12,18 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Runs programs to their end, each with a deadline. Their messages are in English (LC_ALL=C), because some of them are read by
- * the agent; PG* variables of the agent's own environment are not handed on, but for those that
- * a postmaster needs. Thread-safe.
+ * Runs external programs to completion, each with a deadline. Programs run with LC_ALL=C, because the agent parses some
+ * of their messages. The agent's own PG* environment variables are not passed on, except for those that a postmaster
+ * needs. Thread-safe.
  */
 public final class Programs {
     private static final int OUTPUT_LIMIT = 16 * 1024;
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration AFTER_KILL = Duration.ofSeconds(2);
-    /** By which the sessions of a postmaster that the system spares are not spared when memory runs out (manual, "Linux Memory Overcommit"). */
+    /**
+     * The variables that keep backends from inheriting the postmaster's protection from the OOM killer (see "Linux
+     * Memory Overcommit" in the PostgreSQL manual).
+     */
     private static final Set<String> OF_SESSIONS = Set.of("PG_OOM_ADJUST_FILE", "PG_OOM_ADJUST_VALUE");
 
     private final Map<String, String> ofSessions;
@@ -29,16 +32,20 @@ public final class Programs {
         this(System.getenv());
     }
 
-    /** @param own the agent's environment, as far as it concerns sessions */
+    /**
+     * Creates a runner that passes on the OOM adjustment variables of the given environment.
+     *
+     * @param own the agent's environment
+     */
     Programs(Map<String, String> own) {
         ofSessions = new HashMap<>(own);
         ofSessions.keySet().retainAll(OF_SESSIONS);
     }
 
     /**
-     * Runs the command and waits for its end; at the deadline it is killed with everything that it started.
+     * Runs the command and waits for it to exit. At the deadline, the program and all its descendants are killed.
      *
-     * @throws IOException if it cannot be started
+     * @throws IOException if the program cannot be started
      */
     public ProgramRun run(List<String> command, Map<String, String> environment, Duration deadline)
             throws IOException, InterruptedException {
@@ -46,9 +53,10 @@ public final class Programs {
     }
 
     /**
-     * The same for a program that writes much: each line is handed over as it comes, on a thread of its own.
+     * Runs the command and passes each line of its output to the reader as it arrives, on a separate thread. This is
+     * for programs with a lot of output.
      *
-     * @throws IOException if it cannot be started
+     * @throws IOException if the program cannot be started
      */
     public ProgramRun run(
             List<String> command, Map<String, String> environment, Duration deadline, Consumer<String> reader)
@@ -102,8 +110,8 @@ public final class Programs {
     }
 
     /**
-     * Starts a program that lives on by itself, its output appended to the file. As a child of this process it leaves no zombie
-     * behind while the agent lives.
+     * Starts a program that keeps running independently, and appends its output to the given file. It is a child of
+     * this process, so it leaves no zombie while the agent is running.
      */
     public Process startDetached(List<String> command, Map<String, String> environment, File log) throws IOException {
         ProcessBuilder builder = builder(command, environment);
@@ -114,7 +122,7 @@ public final class Programs {
 
     private ProcessBuilder builder(List<String> command, Map<String, String> environment) {
         ProcessBuilder builder = new ProcessBuilder(command);
-        // The agent may have been started where the program's user may not be, such as root's home; all paths are
+        // The agent's working directory, such as root's home, may be inaccessible to the program's user. All paths are
         // absolute.
         builder.directory(new File("/"));
         builder.redirectInput(new File("/dev/null"));
@@ -125,7 +133,10 @@ public final class Programs {
         return builder;
     }
 
-    /** Descendants first: pg_basebackup has a child that would go on receiving WAL. */
+    /**
+     * Kills the process and, before it, its descendants. pg_basebackup has a child that would otherwise keep receiving
+     * WAL.
+     */
     private static void kill(Process process) throws InterruptedException {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();

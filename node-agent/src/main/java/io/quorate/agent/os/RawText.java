@@ -10,36 +10,43 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Text in an encoding that nobody has told, as in files of users and of PostgreSQL: raw, one character stands for each byte. So nothing is
- * refused or changed that the agent only passes on, and all that it looks for in such a text is ASCII.
+ * Handles text in an unknown encoding, such as the files of users and of PostgreSQL. In a raw string, each character
+ * represents one byte. Text that the agent only passes on is therefore never rejected or altered, and everything that
+ * the agent searches for in such text is ASCII.
  */
 public final class RawText {
-    /** Bytes of a character in UTF-8 after its first. */
+    /** The largest number of continuation bytes in a UTF-8 character. */
     private static final int LONGEST_REST = 3;
 
     private RawText() {}
 
-    /** The file as it is. */
+    /** Reads the file as a raw string, with one character per byte. */
     public static String read(Path file) throws IOException {
         return new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
     }
 
-    /** What goes into a file for a raw text. */
+    /** Converts a raw string back to the bytes that it represents. */
     public static byte[] bytes(String raw) {
         return raw.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    /** Text of the agent's own, or of the cluster's, as it stands in a file: in UTF-8, on every node. */
+    /**
+     * Converts ordinary text to the raw string of its UTF-8 encoding. Text from the agent or the cluster is stored as
+     * UTF-8 on every node.
+     */
     public static String of(String text) {
         return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
-    /** For people. */
+    /** Decodes a raw string for display. */
     public static String readable(String raw) {
         return readable(bytes(raw));
     }
 
-    /** Each line is UTF-8 if it can be that; else ISO 8859-1, in which every byte is a character. */
+    /**
+     * Decodes bytes for display. Each line is decoded as UTF-8 if it is valid UTF-8, and otherwise as ISO 8859-1, which
+     * accepts every byte.
+     */
     public static String readable(byte[] bytes) {
         StringBuilder text = new StringBuilder(bytes.length);
         for (int start = 0; start < bytes.length; ) {
@@ -54,7 +61,10 @@ public final class RawText {
         return text.toString();
     }
 
-    /** The same for the end of a longer text, which may begin within a character. */
+    /**
+     * Decodes the tail of a longer text for display. The tail may start in the middle of a character, which is then
+     * skipped.
+     */
     public static String readableEnd(byte[] bytes) {
         int start = 0;
         while (start < bytes.length && start < LONGEST_REST && (bytes[start] & 0xC0) == 0x80) {
@@ -68,7 +78,7 @@ public final class RawText {
                 .orElseGet(() -> new String(bytes, start, end - start, StandardCharsets.ISO_8859_1));
     }
 
-    /** Whether a raw text can be one in UTF-8. */
+    /** Returns true if the bytes of the raw string are valid UTF-8. */
     public static boolean isUtf8(String raw) {
         byte[] bytes = bytes(raw);
         return utf8(bytes, 0, bytes.length).isPresent();

@@ -17,7 +17,11 @@ public record SchedulingClass(boolean isRealTime, int nice) {
 
     private static final long PF_EXITING = 0x4;
 
-    /** @throws IOException if the process has exited, or is exiting */
+    /**
+     * Reads the scheduling policy and nice value of the process.
+     *
+     * @throws IOException if the process has exited, or is exiting
+     */
     public static SchedulingClass of(long pid) throws IOException {
         return read(Path.of("/proc", Long.toString(pid)));
     }

@@ -5,38 +5,44 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The PostgreSQL processes of one data directory, whoever started them. Zombies count as dead. Thread-safe. Methods throw {@link
- * java.io.UncheckedIOException} when the operating system does not answer: that is "not known", and never an empty result.
+ * Finds and kills the PostgreSQL processes of one data directory, regardless of who started them. Zombies count as
+ * dead. Thread-safe. Methods throw {@link java.io.UncheckedIOException} if the operating system cannot be queried; an
+ * unknown state is never reported as an empty result.
  */
 public interface ServerProcesses {
 
     /**
-     * The postmaster; empty when there is none. It is remembered, also for the guards: from then on it and all that works beside it are the
-     * processes of this data directory, whatever has become of the directory's name.
+     * Returns the process ID of the postmaster, or empty if there is none. The postmaster is recorded, also for the
+     * guards. From then on, it and all processes in its working directory count as this server, even if the directory
+     * is renamed or removed.
      */
     Optional<Long> postmaster();
 
-    /** Whether the guards have been told of the postmaster that {@link #postmaster} returned last. */
+    /** Returns true if the postmaster that {@link #postmaster} last returned has been recorded for the guards. */
     boolean isKnownToGuards();
 
     /**
-     * Where the server works, when that is not what the data directory's name stands for any more: the directory was renamed, removed, or
-     * covered by another file system. Empty when all is well, and when nothing runs. For people; not a path that could be used.
+     * Returns the server's working directory if the data directory path no longer refers to it, because the directory
+     * was renamed, removed or hidden by a mount. Returns empty otherwise, or if no server is running. The result is for
+     * messages only and is not a usable path.
      */
     Optional<String> displacedTo();
 
-    /** Whether this process lives, whatever it is; a zombie does not. Cheap. */
+    /** Returns true if the process with this ID, of any program, exists and is not a zombie. This check is cheap. */
     boolean isAlive(long pid);
 
-    /** Every living process of the data directory, backends that outlived their postmaster included. */
+    /**
+     * Returns the IDs of all live processes of the data directory, including backends that outlived their postmaster.
+     */
     List<Long> all();
 
     /**
-     * Sends SIGKILL to the known postmaster and its children first, then scans for other processes of the server until none is left.
-     * Killing the postmaster alone would not end the writes of its sessions. An interrupt does not shorten the call, and stays set.
+     * Sends SIGKILL to the known postmaster and its children first, then scans for other processes of the server until
+     * none is left. Killing only the postmaster would not stop its backends from writing. An interrupt does not shorten
+     * the call, and the interrupt flag stays set.
      *
-     * @param deadline how long to go on; signals are sent at least once, also with zero
-     * @return true when none is left; false when the deadline passed first
+     * @param deadline how long to keep trying; signals are sent at least once, even if it is zero
+     * @return true if no process is left; false if the deadline passed first
      */
     boolean endAll(Duration deadline);
 }

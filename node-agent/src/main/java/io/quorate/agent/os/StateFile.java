@@ -36,7 +36,7 @@ public final class StateFile {
         try {
             return Optional.of(parser.parse(Files.readString(file, charset)));
         } catch (IllegalArgumentException e) {
-            throw new IOException(file + " was damaged: " + e.getMessage(), e);
+            throw new IOException("file " + file + " is corrupt: " + e.getMessage(), e);
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What a node knows of backups, to and from its protobuf form. Stateless. */
+/** Converts a node's backup report to and from protobuf. Stateless. */
 final class BackupReportCodec {
     private BackupReportCodec() {}
 
@@ -31,7 +31,7 @@ final class BackupReportCodec {
         return message.setSuspendsExpiry(repository.suspendsExpiry()).build();
     }
 
-    /** The alarm of a later release is passed over: it is among the node's problems, too. */
+    /** Decodes a report. Alarms of later versions are skipped, but their text remains in the node's problems. */
     static BackupReport decode(BackupFigures message) {
         return new BackupReport(
                 message.getWanted(),

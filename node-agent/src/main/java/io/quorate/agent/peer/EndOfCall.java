@@ -7,9 +7,12 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Waits for the end of a call: the status code when it failed, and whether for a name, an empty text when not. */
+/**
+ * Observes the completion of a gRPC call. The callback receives an empty string on success, and otherwise the status
+ * code, followed by the reason if an operator has to act.
+ */
 final class EndOfCall<T> implements StreamObserver<T> {
-    /** Stands before a reason that goes away only when somebody does something. */
+    /** Precedes a reason that persists until an operator fixes it. */
     static final String FOR_PEOPLE = ": ";
 
     private final Consumer<T> whenAnswered;
@@ -35,7 +38,7 @@ final class EndOfCall<T> implements StreamObserver<T> {
 
     private static Optional<String> reason(Status status) {
         if (status.getCause() instanceof UnknownHostException) {
-            return Optional.of("its name cannot be resolved");
+            return Optional.of("could not resolve its host name");
         }
         return status.getCode() == Status.Code.UNAUTHENTICATED
                 ? Optional.ofNullable(status.getDescription())

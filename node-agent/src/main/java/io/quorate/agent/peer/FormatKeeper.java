@@ -14,7 +14,10 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Does what {@link FormatPlan} says, on the thread {@code format}: for this node's own log, and as the coordinator for the cluster. */
+/**
+ * Carries out the {@link FormatPlan} on the {@code format} thread. It raises the storage format of this node's Raft log
+ * and, on the coordinator, the format version of the cluster.
+ */
 public final class FormatKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FormatKeeper.class);
     private static final Duration INTERVAL = Duration.ofSeconds(2);
@@ -40,7 +43,7 @@ public final class FormatKeeper implements AutoCloseable {
     }
 
     private static void logFailure(Exception e) {
-        LOG.atError().setCause(e).log("the log's format could not be looked after; the next attempt follows");
+        LOG.atError().setCause(e).log("could not update the Raft log format, will retry");
     }
 
     void look() {
@@ -58,7 +61,10 @@ public final class FormatKeeper implements AutoCloseable {
         }
     }
 
-    /** Who was taken out of the cluster votes until the others have let it go, may lead, and nobody asks what its agent knows. */
+    /**
+     * Returns true if a removed member is still a Raft voter. Such a node could become the leader, and the plan does
+     * not check which formats its agent supports.
+     */
     private boolean doesAStrangerVote(ClusterState state) {
         return state.departed().stream()
                 .filter(left -> state.members().values().stream()
@@ -67,16 +73,15 @@ public final class FormatKeeper implements AutoCloseable {
                 .anyMatch(log::isVoter);
     }
 
-    /** What was not applied is proposed again. */
+    /** Reports the outcome of the proposal. A proposal that was not applied is repeated by the next check. */
     private void tell(ClusterState state, UseFormat next, ProposalOutcome outcome) {
         if (outcome instanceof ProposalOutcome.Applied) {
             journal.note(Note.of(
                     state.lastEpoch(),
                     EventCode.LOG_FORMAT_UPGRADED,
-                    "every member knows format " + next.version()
-                            + " of the log: the cluster uses it, and older agents cannot take part any more"));
+                    "the cluster switched to Raft log format " + next.version() + ", which all members support; older agents can no longer participate"));
         } else {
-            LOG.atInfo().addKeyValue("command", next).log("the log's next format is not used yet: {}", outcome);
+            LOG.atInfo().addKeyValue("command", next).log("could not switch to the next Raft log format yet: {}", outcome);
         }
     }
 

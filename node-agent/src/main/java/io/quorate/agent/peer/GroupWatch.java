@@ -5,8 +5,8 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Tells groups of the same cluster apart: each recovery of the quorum makes another one, and whoever was left behind learns of it
- * from the answer to its own report. Thread-safe.
+ * Distinguishes the Raft groups of one cluster. Each quorum recovery creates a new group, and a node that was left
+ * behind learns of it from the response to its own status report. This class is thread-safe.
  */
 public final class GroupWatch {
     private final Group own;
@@ -14,10 +14,13 @@ public final class GroupWatch {
     private final Consumer<String> whenTorn;
 
     /**
-     * @param recovery how often the quorum of this node's group was recovered
-     * @param order names the order that made the group; empty for the group of the founding
-     * @param whenLeftBehind called with the number of a later recovery, each time that one is met; must not block for long
-     * @param whenTorn called with the name of another order of the same number: two were given, and each made a group
+     * Creates the monitor for this node's group.
+     *
+     * @param recovery the number of quorum recoveries that led to this node's group
+     * @param order the name of the recovery order that created the group; empty for the original group
+     * @param whenLeftBehind called with the number of a later recovery each time one is seen; must not block for long
+     * @param whenTorn called with the name of a different order with the same number, which means that two orders have
+     *     each created a group
      */
     public GroupWatch(
             String cluster, int recovery, String order, IntConsumer whenLeftBehind, Consumer<String> whenTorn) {
@@ -30,7 +33,7 @@ public final class GroupWatch {
         this.whenTorn = whenTorn;
     }
 
-    /** What this node says of itself in every request and answer. */
+    /** Returns the group identity that this node sends in every request and response. */
     Group own() {
         return own;
     }
@@ -39,12 +42,12 @@ public final class GroupWatch {
         return other.equals(own);
     }
 
-    /** False for a stranger: nothing that it says concerns this node. */
+    /** Returns true if the group belongs to this cluster. Messages from other clusters are ignored. */
     boolean isOfCluster(Group other) {
         return other.getCluster().equals(own.getCluster());
     }
 
-    /** A member of this node's group says that it belongs to that one. */
+    /** Handles a report from a member of this node's group that it belongs to the given group. */
     void met(Group other) {
         if (!isOfCluster(other)) {
             return;

@@ -20,10 +20,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One proposal to another agent, sent at most once.
+ * Forwards a proposal to another agent, at most once.
  *
- * <p>gRPC cannot say of a failed call whether it had been sent. So a call is made only over a connection that already stands: without
- * one nothing was submitted, and every failure of a call that was made counts as "unknown" unless the other side said otherwise.
+ * <p>gRPC cannot determine whether a failed call was sent. A call is therefore made only over an established
+ * connection. Without one, nothing was submitted. Any failure of a call that was made has an unknown outcome, unless
+ * the peer's response says otherwise.
  */
 final class LeaderCalls {
     private final NodeId self;
@@ -36,7 +37,10 @@ final class LeaderCalls {
         this.group = group;
     }
 
-    /** {@link ProposalOutcome.NotLeader}: nothing was submitted. Never completes exceptionally. */
+    /**
+     * Forwards the command. The result {@link ProposalOutcome.NotLeader} means that nothing was submitted. The future
+     * never completes exceptionally.
+     */
     CompletableFuture<ProposalOutcome> propose(NodeId leader, ClusterCommand command, Duration deadline) {
         ProposalOutcome notSubmitted = new ProposalOutcome.NotLeader(Optional.of(leader));
         Optional<ManagedChannel> connected =
@@ -63,7 +67,7 @@ final class LeaderCalls {
             try {
                 result.complete(ReplyCodec.fromProto(reply.getReply()));
             } catch (CodecException e) {
-                result.complete(unknown("its answer cannot be read: " + e.getMessage()));
+                result.complete(unknown("could not decode the response: " + e.getMessage()));
             }
         }
 
@@ -92,7 +96,7 @@ final class LeaderCalls {
 
         @Override
         public void onCompleted() {
-            result.complete(unknown("it ended the call without an answer"));
+            result.complete(unknown("the call completed without a response"));
         }
 
         private ProposalOutcome unknown(String reason) {

@@ -6,7 +6,7 @@ import io.quorate.proto.v1.LeaseFigures;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The figures of a node's lease to and from their protobuf form. */
+/** Converts a node's lease report to and from protobuf. */
 final class LeaseReportCodec {
     private LeaseReportCodec() {}
 
@@ -45,7 +45,7 @@ final class LeaseReportCodec {
 
     private static Duration time(String field, long millis) throws CodecException {
         if (millis < 0) {
-            throw new CodecException(field + " is " + millis + ": allowed is 0 or more");
+            throw new CodecException("invalid value " + millis + " for " + field + ": expected 0 or more");
         }
         return Duration.ofMillis(millis);
     }

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A node's status to and from its protobuf form, for the peer and the admin service. Stateless. */
+/** Converts a node's status to and from protobuf, for the peer service and the admin service. Stateless. */
 public final class NodeStatusCodec {
     private static final int MAX_PROBLEMS = 50;
 
@@ -92,7 +92,12 @@ public final class NodeStatusCodec {
         }
     }
 
-    /** @throws CodecException naming the field, if the status holds anything that this version does not know */
+    /**
+     * Decodes a status.
+     *
+     * @throws CodecException if the status contains a value that this version does not support; the message names the
+     *     field
+     */
     public static NodeStatus decode(io.quorate.proto.v1.NodeStatus message) throws CodecException {
         return new NodeStatus(
                 node("node", message.getNode()),
@@ -132,7 +137,7 @@ public final class NodeStatusCodec {
                 remarks(message));
     }
 
-    /** Older agents say nothing of formats: they know the first one. */
+    /** Decodes the Raft log formats. Older agents report none, and support only the first format. */
     private static LogFormats formats(io.quorate.proto.v1.NodeStatus message) {
         return new LogFormats(
                 Math.max(LogFormats.FIRST.known(), message.getKnownFormat()),
@@ -145,7 +150,7 @@ public final class NodeStatusCodec {
         }
         Optional<Incarnation> incarnation = incarnation(message);
         if (incarnation.isEmpty()) {
-            throw new CodecException("incarnation is missing: a promise is that of one life of a data directory");
+            throw new CodecException("incarnation is missing: expected the data directory incarnation to which the promise applies");
         }
         return Optional.of(new CutPosition(
                 epoch("cut_after_epoch", message.getCutAfterEpoch()),
@@ -160,7 +165,7 @@ public final class NodeStatusCodec {
             return Optional.empty();
         }
         if (!Incarnation.isValid(word)) {
-            throw new CodecException("incarnation is '" + word + "': allowed are 16 hexadecimal digits");
+            throw new CodecException("invalid value \"" + word + "\" for incarnation: expected 16 hexadecimal digits");
         }
         return Optional.of(new Incarnation(word));
     }
@@ -171,7 +176,7 @@ public final class NodeStatusCodec {
         }
         if (message.getLeaseRemainingMs() < 0) {
             throw new CodecException(
-                    "lease_remaining_ms is " + message.getLeaseRemainingMs() + ": allowed is 0 or more");
+                    "invalid value " + message.getLeaseRemainingMs() + " for lease_remaining_ms: expected 0 or more");
         }
         return Optional.of(Duration.ofMillis(message.getLeaseRemainingMs()));
     }
@@ -198,7 +203,7 @@ public final class NodeStatusCodec {
 
     private static NodeId node(String field, String name) throws CodecException {
         if (!NodeId.isValid(name)) {
-            throw new CodecException(field + " is '" + name + "': allowed is " + NodeId.RULE);
+            throw new CodecException("invalid value \"" + name + "\" for " + field + ": expected " + NodeId.RULE);
         }
         return new NodeId(name);
     }
@@ -209,7 +214,7 @@ public final class NodeStatusCodec {
 
     private static Epoch epoch(String field, long number) throws CodecException {
         if (number < 0) {
-            throw new CodecException(field + " is " + number + ": allowed is 0 or more");
+            throw new CodecException("invalid value " + number + " for " + field + ": expected 0 or more");
         }
         return new Epoch(number);
     }
@@ -226,7 +231,7 @@ public final class NodeStatusCodec {
         return known(value).map(Lsn::new);
     }
 
-    /** 0 stands for "not known". */
+    /** Returns empty for 0, which represents an unknown value. */
     private static Optional<Long> known(long value) {
         return value == 0 ? Optional.empty() : Optional.of(value);
     }

@@ -8,22 +8,32 @@ import io.quorate.proto.v1.Participation;
 import java.util.function.BooleanSupplier;
 
 /**
- * Whether a node of the founding has ever taken part in the log, as far as this one knows. Nobody records votes. But a node that votes soon reports, too;
- * and before there is a primary nothing is lost with a vote.
+ * Determines whether an initial member has ever taken part in the Raft group, as far as this node knows. Votes are not
+ * recorded. However, a node that votes also reports its status soon, and a lost vote does no harm before there is a
+ * primary.
  */
 public final class Participations {
     private final ClusterLog log;
     private final BooleanSupplier holdsNothing;
     private final StatusBoard board;
 
-    /** @param holdsNothing whether this node has stored no entry at all since the founding; false in the group of a recovery, which begins anew */
+    /**
+     * Creates the check.
+     *
+     * @param holdsNothing whether this node has stored no Raft entry since the bootstrap; false in a recovered group,
+     *     whose log starts afresh
+     */
     public Participations(ClusterLog log, BooleanSupplier holdsNothing, StatusBoard board) {
         this.log = log;
         this.holdsNothing = holdsNothing;
         this.board = board;
     }
 
-    /** @param node as somebody calls himself */
+    /**
+     * Returns what is known about the participation of a node.
+     *
+     * @param node the unvalidated name that the caller claims
+     */
     public Participation of(String node) {
         ClusterState state = log.applied().state();
         boolean isHeard = NodeId.isValid(node) && board.last(new NodeId(node)).isPresent();
@@ -33,7 +43,7 @@ public final class Participations {
         if (holdsNothing.getAsBoolean()) {
             return Participation.PARTICIPATION_NOTHING_STORED;
         }
-        // Without a leader others may have agreed on something that has not come here.
+        // Without a leader, the other nodes may have committed entries that have not reached this node.
         return state.isFounded() && log.leadership().leader().isPresent()
                 ? Participation.PARTICIPATION_NEVER
                 : Participation.PARTICIPATION_NOT_KNOWN;

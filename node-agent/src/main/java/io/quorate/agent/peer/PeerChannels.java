@@ -19,10 +19,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * One connection to each other agent, opened when first asked for. Thread-safe.
+ * Maintains one connection to each other agent, which is opened on first use. This class is thread-safe.
  *
- * <p>The recorded topology names the addresses; before it is known, the configured peers do. A channel whose node has left or has
- * moved to another address is closed, so there are never more channels than members.
+ * <p>The addresses come from the recorded topology, or from the configured peers until that is known. A channel is
+ * closed when its node leaves or changes its address, so there are never more channels than members.
  */
 public final class PeerChannels implements AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
@@ -39,9 +39,11 @@ public final class PeerChannels implements AutoCloseable {
     private boolean isClosed;
 
     /**
-     * @param topology the last applied state
-     * @param configuredPeers api addresses ({@code host:port}) by node; this node's own may be among them
-     * @param callbacks runs what arrives; bounded by the caller, and must not block
+     * Creates an instance without open channels.
+     *
+     * @param topology supplies the latest applied cluster state
+     * @param configuredPeers the API addresses ({@code host:port}) by node, which may include this node
+     * @param callbacks runs the response callbacks; the caller must bound it, and it must not block
      */
     public PeerChannels(
             NodeId self,
@@ -56,14 +58,16 @@ public final class PeerChannels implements AutoCloseable {
         this.callbacks = callbacks;
     }
 
-    /** Api addresses of the other nodes, by name. */
+    /** Returns the API addresses of the other nodes, by name. */
     public Map<NodeId, String> others() {
         Map<NodeId, String> others = new TreeMap<>(addresses());
         others.remove(self);
         return others;
     }
 
-    /** The channel to another node; empty when it is not known, is this node, or after {@link #close}. */
+    /**
+     * Returns the channel to another node. Returns empty for an unknown node, for this node, and after {@link #close}.
+     */
     public Optional<ManagedChannel> channel(NodeId node) {
         synchronized (connections) {
             Map<NodeId, String> others = others();
@@ -73,7 +77,7 @@ public final class PeerChannels implements AutoCloseable {
                 return Optional.empty();
             }
             ManagedChannel channel = connections.computeIfAbsent(node, unused -> open(address)).channel;
-            // gRPC waits up to two minutes before it tries again; a node that has come back must be heard of at once.
+            // gRPC backs off for up to two minutes, but a node that has come back must be reached immediately.
             if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
                 channel.resetConnectBackoff();
             }
@@ -113,13 +117,13 @@ public final class PeerChannels implements AutoCloseable {
     private Connection open(String address) {
         ManagedChannel channel = transport
                 .dial(NettyChannelBuilder.forTarget("dns:///" + address))
-                // Agents talk to each other directly, whatever proxy the environment of the process names.
+                // Agents connect to each other directly, ignoring any proxy in the process environment.
                 .proxyDetector(target -> null)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())
                 .keepAliveTime(KEEPALIVE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                // A repetition that the caller does not know of would be a second submission.
+                // A transparent retry would submit a command twice without the caller's knowledge.
                 .disableRetry()
                 .executor(callbacks)
                 .build();

@@ -28,7 +28,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** What other agents ask of this one. No method blocks. */
+/** The gRPC service that other agents call. No method blocks. */
 public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     private static final Duration LONGEST_PROPOSAL = Duration.ofSeconds(30);
 
@@ -54,15 +54,16 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     }
 
     /**
-     * FAILED_PRECONDITION and INVALID_ARGUMENT: nothing was submitted. ABORTED: submitted, outcome unknown. Any other failure must
-     * be read like ABORTED.
+     * Submits a forwarded command to the Raft log. FAILED_PRECONDITION and INVALID_ARGUMENT mean that nothing was
+     * submitted. ABORTED means that the command was submitted and its outcome is unknown. The caller must treat any
+     * other failure like ABORTED.
      */
     @Override
     public void propose(ProposeRequest request, StreamObserver<ProposeReply> reply) {
         if (!group.isOwn(request.getGroup())) {
             reply.onError(Status.FAILED_PRECONDITION
                     .withDescription(
-                            "the command is for another group than this node's: " + describe(request.getGroup()))
+                            "the command is addressed to a different Raft group than this node's: " + describe(request.getGroup()))
                     .asRuntimeException());
             return;
         }
@@ -74,7 +75,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
                     Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
             return;
         }
-        // Without this an answer to a caller that has gone away would be an exception.
+        // Without a cancel handler, responding to a caller that has disconnected would throw an exception.
         ((ServerCallStreamObserver<ProposeReply>) reply).setOnCancelHandler(() -> {});
         CompletableFuture<Void> unused = log.propose(command, remaining())
                 .thenAccept(outcome -> outcome.accept(new ProposeAnswer(reply)).run());
@@ -92,25 +93,25 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         }
         if (!group.isOfCluster(request.getGroup())) {
             reply.onError(Status.INVALID_ARGUMENT
-                    .withDescription("this node belongs to another group than " + describe(request.getGroup()))
+                    .withDescription("this node does not belong to the sender's Raft group: " + describe(request.getGroup()))
                     .asRuntimeException());
             return;
         }
         if (!group.isOwn(request.getGroup())) {
             meet(status.node(), request.getGroup());
-            // Nothing that it says counts here; that this group is another one is all that it is told.
+            // Ignore the status of a node in another group, and respond only with this node's group.
             reply.onNext(ReportReply.newBuilder().setGroup(group.own()).build());
             reply.onCompleted();
             return;
         }
-        // Only other members are heard, each for itself: this bounds the board, and nobody else speaks for this node.
+        // Accept only the status that another member reports about itself. This bounds the size of the board, and no
+        // peer can report in this node's name.
         boolean isItself = CallerGate.caller()
                 .map(caller -> caller.name().equals(status.node().name()))
                 .orElse(true);
         if (!isItself || !channels.others().containsKey(status.node())) {
             reply.onError(Status.INVALID_ARGUMENT
-                    .withDescription("node is '" + status.node() + "': allowed are the other members, "
-                            + channels.others().keySet())
+                    .withDescription("invalid value \"" + status.node() + "\" for node: expected one of the other members " + channels.others().keySet())
                     .asRuntimeException());
             return;
         }
@@ -122,7 +123,10 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         reply.onCompleted();
     }
 
-    /** Survivors are members of every group before: what anybody else says of groups is no reason to fence. */
+    /**
+     * Passes on the group that a member reports. Surviving nodes are members of every earlier group, so a report from a
+     * non-member is never a reason to fence.
+     */
     private void meet(NodeId sender, Group other) {
         if (channels.others().containsKey(sender)) {
             group.met(other);
@@ -133,7 +137,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         return "cluster '" + other.getCluster() + "', recovery " + other.getRecovery() + " " + other.getOrder();
     }
 
-    /** What the caller's deadline leaves, within reason. */
+    /** Returns the time left until the caller's deadline, capped at the maximum for a proposal. */
     private static Duration remaining() {
         Deadline deadline = Context.current().getDeadline();
         if (deadline == null) {
@@ -156,7 +160,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
 
         @Override
         public Runnable notLeader(ProposalOutcome.NotLeader outcome) {
-            return () -> fail(Status.FAILED_PRECONDITION, "this node does not lead; nothing was submitted");
+            return () -> fail(Status.FAILED_PRECONDITION, "this node is not the Raft leader; the command was not submitted");
         }
 
         @Override

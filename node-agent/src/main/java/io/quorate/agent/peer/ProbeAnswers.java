@@ -3,7 +3,10 @@ package io.quorate.agent.peer;
 import io.quorate.proto.v1.ProbeReply;
 import io.quorate.proto.v1.ProbeRequest;
 
-/** Answers whether this node has ever been part of a Raft group; called on a server thread, must not block. */
+/**
+ * Responds to a probe that asks whether this node has ever been part of a Raft group. It is called on a server thread
+ * and must not block.
+ */
 @FunctionalInterface
 public interface ProbeAnswers {
     ProbeReply answer(ProbeRequest request);

@@ -22,10 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a proposal to whoever leads: this node's log, or the Raft leader's agent. Thread-safe; never blocks the caller.
+ * Routes a proposal to the Raft leader, either through this node's Raft log or through the leader's agent. This class
+ * is thread-safe and never blocks the caller.
  *
- * <p>A proposal goes on to the next leader only while it is certain that nothing has been submitted. From the moment that it may
- * have been, there is one outcome: the leader's answer, or {@link ProposalOutcome.Unknown}. The caller decides what that means.
+ * <p>A proposal is retried with the next leader only while it is certain that nothing has been submitted. Once it may
+ * have been submitted, the outcome is the leader's response or {@link ProposalOutcome.Unknown}, which the caller must
+ * handle.
  */
 public final class ProposalRouter implements Proposals, AutoCloseable {
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(50);
@@ -48,10 +50,11 @@ public final class ProposalRouter implements Proposals, AutoCloseable {
     }
 
     /**
-     * Proposes wherever the leader is. Never completes exceptionally.
+     * Proposes a command to the current leader. The future never completes exceptionally.
      *
-     * <p>{@link ProposalOutcome.NotLeader} after the deadline, when no leader could be reached: nothing was submitted. {@link
-     * ProposalOutcome.Unknown} as soon as it was submitted and the answer is lost, or when the deadline passes after that.
+     * <p>The result is {@link ProposalOutcome.NotLeader} if no leader was reached by the deadline, in which case
+     * nothing was submitted. It is {@link ProposalOutcome.Unknown} if the command was submitted and then the response
+     * was lost or the deadline passed.
      */
     @Override
     public CompletableFuture<ProposalOutcome> propose(ClusterCommand command, Duration deadline) {
@@ -62,7 +65,7 @@ public final class ProposalRouter implements Proposals, AutoCloseable {
         return attempt.result;
     }
 
-    /** Stops; what waits for a leader ends as not submitted. Idempotent. */
+    /** Stops routing. Proposals that are waiting for a leader complete as not submitted. This method is idempotent. */
     @Override
     public void close() {
         run(() -> {
@@ -102,7 +105,7 @@ public final class ProposalRouter implements Proposals, AutoCloseable {
             LOG.atError()
                     .setCause(failure)
                     .addKeyValue("command", attempt.command.getClass().getSimpleName())
-                    .log("a proposal failed in a way that it must not; its outcome is unknown");
+                    .log("a Raft proposal failed unexpectedly; its outcome is unknown");
             attempt.result.complete(new ProposalOutcome.Unknown("internal error"));
         } else if (outcome instanceof ProposalOutcome.NotLeader) {
             if (!run(() -> await(attempt))) {
@@ -145,7 +148,7 @@ public final class ProposalRouter implements Proposals, AutoCloseable {
             thread.execute(task);
             return true;
         } catch (RejectedExecutionException e) {
-            LOG.atTrace().setCause(e).log("closed: nothing is proposed any more");
+            LOG.atTrace().setCause(e).log("the proposal router is closed and accepts no more proposals");
             return false;
         }
     }

@@ -18,10 +18,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last status of every node, this one included, with the time of its receipt on a monotonic clock. Thread-safe.
+ * Stores the latest status of every node, including this one, with its time of receipt on a monotonic clock. This class
+ * is thread-safe.
  *
- * <p>Reports may overtake each other. Within one agent process the one with the greater sequence wins; a process that has been
- * followed by another one is not listened to again.
+ * <p>Reports can arrive out of order. Within one agent process, the report with the higher sequence number wins.
+ * Reports from a process that has been succeeded by another are ignored.
  */
 public final class StatusBoard {
     private static final int REMEMBERED_PROCESSES = 8;
@@ -30,15 +31,19 @@ public final class StatusBoard {
     private final Map<NodeId, Entry> entries = new HashMap<>();
     private final List<Consumer<NodeStatus>> listeners = new CopyOnWriteArrayList<>();
 
-    /** @param nanoTime a monotonic clock such as {@code System::nanoTime} */
+    /**
+     * Creates an empty board.
+     *
+     * @param nanoTime a monotonic clock such as {@code System::nanoTime}
+     */
     public StatusBoard(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
     /**
-     * Takes a status unless a newer one of its node is known.
+     * Stores a status unless a newer one is known for its node.
      *
-     * @return whether it was taken
+     * @return true if the status was stored
      */
     public boolean put(NodeStatus status) {
         long now = nanoTime.getAsLong();
@@ -57,7 +62,7 @@ public final class StatusBoard {
         return true;
     }
 
-    /** The last status of a node, however old; empty when it was never heard of. */
+    /** Returns the latest status of a node regardless of its age, or empty if the node has never reported. */
     public Optional<SeenStatus> last(NodeId node) {
         long now = nanoTime.getAsLong();
         synchronized (entries) {
@@ -65,7 +70,7 @@ public final class StatusBoard {
         }
     }
 
-    /** The last status of every node that was ever heard of, by name. */
+    /** Returns the latest status of every node that has ever reported, by name. */
     public Map<NodeId, SeenStatus> all() {
         long now = nanoTime.getAsLong();
         Map<NodeId, SeenStatus> seen = new TreeMap<>();
@@ -76,14 +81,19 @@ public final class StatusBoard {
     }
 
     /**
-     * Calls the listener with every status that is news: of another process, unlike the last one ({@link NodeStatus#isAlike}), or after
-     * a silence. On the thread that received it: it must be cheap and must not block.
+     * Registers a listener for significant statuses: those that come from a new process, differ from the previous one
+     * (see {@link NodeStatus#isAlike}), or follow a silence. The listener runs on the receiving thread, so it must be
+     * fast and must not block.
      */
     public void subscribe(Consumer<NodeStatus> listener) {
         listeners.add(listener);
     }
 
-    /** @param earlierProcesses incarnations that the present one has replaced, newest first */
+    /**
+     * The latest status of one node.
+     *
+     * @param earlierProcesses the agent incarnations that the current one has replaced, newest first
+     */
     private record Entry(NodeStatus status, long receivedAt, Deque<String> earlierProcesses) {
 
         static Entry after(@Nullable Entry known, NodeStatus status, long receivedAt) {

@@ -20,10 +20,11 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Sends this node's status to every other agent, at an interval and whenever told to, and puts it on the own board.
+ * Sends this node's status to every other agent, periodically and on request, and stores it on the local status board.
  *
- * <p>To each node at most one report is under way; of those that wait only the newest is kept, so a slow node costs one call and one
- * status. Failures are soft: the next report says all that the lost one did. All work is done on one thread of its own.
+ * <p>At most one report per node is in flight, and only the newest waiting report is kept, so a slow node costs one
+ * call and one status. A failed report is harmless, because the next one supersedes it. All work runs on one dedicated
+ * thread.
  */
 public final class StatusReporter implements AutoCloseable {
     private static final Duration CALL_DEADLINE = Duration.ofSeconds(1);
@@ -40,8 +41,10 @@ public final class StatusReporter implements AutoCloseable {
     private long sequence;
 
     /**
-     * @param ownStatus what this node says of itself now; empty while it has nothing to say, or cannot vouch for what it knew. Called
-     *     on the reporter's thread. Its sequence is overwritten.
+     * Creates the reporter without starting it.
+     *
+     * @param ownStatus supplies this node's current status, or empty if it has none or the status may be stale. It is
+     *     called on the reporter's thread, and the sequence number is overwritten.
      */
     public StatusReporter(
             StatusBoard board, PeerChannels channels, Supplier<Optional<NodeStatus>> ownStatus, GroupWatch group) {
@@ -51,19 +54,22 @@ public final class StatusReporter implements AutoCloseable {
         this.ownStatus = ownStatus;
     }
 
-    /** Begins to report, now and then at the interval. Call once. */
+    /** Sends a report now and then at the given interval. Call this only once. */
     public void start(Duration interval) {
         task.start(Duration.ZERO, interval);
     }
 
-    /** Reports at once. Cheap; several calls before it happens are one. From any thread. */
+    /**
+     * Requests an immediate report. This is cheap, may be called from any thread, and several pending requests result
+     * in one report.
+     */
     public void reportNow() {
         if (isReportAsked.compareAndSet(false, true)) {
             task.runSoon();
         }
     }
 
-    /** Stops reporting. Idempotent; does not wait for calls under way. */
+    /** Stops reporting, without waiting for calls in flight. This method is idempotent. */
     @Override
     public void close() {
         task.close();
@@ -78,10 +84,10 @@ public final class StatusReporter implements AutoCloseable {
         LOG.atError()
                 .setCause(e)
                 .addKeyValue("operation", "report status")
-                .log("this node's status could not be sent; the next attempt follows");
+                .log("could not send this node's status; retrying");
     }
 
-    /** Why other agents cannot be talked to, as far as a person has to help. From any thread. */
+    /** Returns the connection problems with other agents that an operator has to fix. May be called from any thread. */
     public List<String> troubles() {
         return List.copyOf(troubles.values());
     }
@@ -93,8 +99,7 @@ public final class StatusReporter implements AutoCloseable {
         } else {
             troubles.put(
                     node,
-                    "its agent cannot talk to that of " + node + ": "
-                            + failure.substring(reason + EndOfCall.FOR_PEOPLE.length()));
+                    "the agent cannot communicate with the agent of " + node + ": " + failure.substring(reason + EndOfCall.FOR_PEOPLE.length()));
         }
     }
 
@@ -115,7 +120,7 @@ public final class StatusReporter implements AutoCloseable {
         boolean unused = task.execute(action);
     }
 
-    /** The reports to one node. Used on the reporter's thread only. */
+    /** Sends the reports to one node. Confined to the reporter's thread. */
     private final class PeerLine {
         private final NodeId node;
         private boolean isUnderWay;
@@ -147,12 +152,12 @@ public final class StatusReporter implements AutoCloseable {
         private void ended(String failure) {
             isUnderWay = false;
             if (!failure.equals(lastFailure)) {
-                // That a node is down is the status's to tell; that its name is wrong, or no name server answers,
-                // nobody else says.
+                // The cluster status already shows that a node is down. Warn only about causes that nothing else
+                // reports, such as a wrong host name or a DNS failure.
                 boolean isForPeople = (failure + lastFailure).contains(EndOfCall.FOR_PEOPLE);
                 LOG.atLevel(isForPeople ? Level.WARN : Level.DEBUG)
                         .addKeyValue("node", node)
-                        .log(failure.isEmpty() ? "reports arrive again" : "reports do not arrive: " + failure);
+                        .log(failure.isEmpty() ? "status reports to this node are delivered again" : "could not deliver a status report: " + failure);
                 lastFailure = failure;
                 tell(node, failure);
             }

@@ -5,7 +5,10 @@ import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.consensus.codec.CodecException;
 
-/** The enums of a status, value by value, so that a value added on either side breaks compilation or is refused. Stateless. */
+/**
+ * Converts the enums of a status to and from protobuf value by value, so that a value added on either side breaks
+ * compilation or is rejected. Stateless.
+ */
 final class StatusWords {
     private StatusWords() {}
 
@@ -41,7 +44,7 @@ final class StatusWords {
         };
     }
 
-    /** "Unreachable" is what others see, so no node says it of itself. */
+    /** Decodes a node state. "Unreachable" is rejected, because no node reports that state about itself. */
     static NodeState decode(io.quorate.proto.v1.NodeState state) throws CodecException {
         return switch (state) {
             case NODE_STATE_RUNNING -> NodeState.RUNNING;
@@ -74,6 +77,6 @@ final class StatusWords {
     }
 
     private static CodecException unknown(String field, Object value) {
-        return new CodecException(field + " is " + value + ": not a value that this version knows");
+        return new CodecException("invalid value " + value + " for " + field + ": this version does not support it");
     }
 }

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes this agent from plaintext to TLS together with the others, then keeps the file for clusterctl on this machine at the agents that there are.
- * Works on the thread {@code transport}.
+ * Migrates this agent from plaintext to TLS together with the other agents. Afterwards it keeps the list of agent
+ * endpoints in the local client certificate file for clusterctl up to date. It runs on the {@code transport} thread.
  */
 public final class TransportKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TransportKeeper.class);
@@ -40,9 +40,9 @@ public final class TransportKeeper implements AutoCloseable {
     }
 
     /**
-     * Where the configuration says plaintext there is nothing to do.
+     * Starts the task, unless the agent is configured for plaintext.
      *
-     * @param knowsMembers false while this agent may have an old list: it hears from nobody who leads
+     * @param knowsMembers returns false while this agent's member list may be stale because it knows no Raft leader
      */
     public static TransportKeeper start(
             OwnTransport transport, AgentConfig config, PeerChannels channels, BooleanSupplier knowsMembers) {
@@ -54,7 +54,7 @@ public final class TransportKeeper implements AutoCloseable {
         return keeper;
     }
 
-    /** What a person has to do about this agent. */
+    /** Returns the TLS problems of this agent that need an operator's attention. */
     public List<String> problems() {
         return problem.stream().toList();
     }
@@ -64,24 +64,25 @@ public final class TransportKeeper implements AutoCloseable {
             List<Address> others =
                     channels.others().values().stream().map(Address::parse).toList();
             Stage before = transport.stage();
-            // For two looks: who has just heard of a leader still applies what it has missed.
+            // Require two consecutive checks, because a node that has just found a leader is still applying the entries
+            // that it missed.
             boolean knowsNow = knowsMembers.getAsBoolean();
             problem = transport.goOn(others, knowsNow && knewMembers);
             knewMembers = knowsNow;
             if (transport.stage() != before) {
-                LOG.atInfo().log("every agent speaks TLS: nobody is taken without it any more");
+                LOG.atInfo().log("all agents use TLS; plaintext connections are now rejected");
             }
             if (transport.stage() == Stage.DONE) {
                 writeOperatorFile(others);
             }
         } catch (IOException | IdentityException | RuntimeException e) {
-            problem = Optional.of("what its agent needs for TLS cannot be written: " + e.getMessage());
+            problem = Optional.of("could not write the agent's TLS files: " + e.getMessage());
             throw e;
         }
     }
 
     private static void logFailure(Exception e) {
-        LOG.atError().setCause(e).log("the agent's TLS could not be looked after; the next attempt follows");
+        LOG.atError().setCause(e).log("could not update the agent's TLS state, will retry");
     }
 
     private void writeOperatorFile(List<Address> others) throws IOException, IdentityException {

@@ -1,9 +1,10 @@
 /**
- * Agent to agent: proposals on their way to the Raft leader's agent, the soft state that every agent sends to every other, and the
- * question asked before a cluster is founded.
+ * Communication between agents: forwarding proposals to the Raft leader's agent, broadcasting each node's status, and
+ * the probe before a cluster is bootstrapped.
  *
- * <p>Nothing here decides. What was submitted and not answered is reported as unknown, and never sent again. Start reading at {@link
- * io.quorate.agent.peer.ProposalRouter} and {@link io.quorate.agent.peer.StatusBoard}.
+ * <p>This package makes no decisions. A command that was submitted without a response is reported as unknown and never
+ * sent again. Start reading at {@link io.quorate.agent.peer.ProposalRouter} and
+ * {@link io.quorate.agent.peer.StatusBoard}.
  */
 @NullMarked
 package io.quorate.agent.peer;

@@ -7,35 +7,37 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Makes what a person gives clusterctl: a key, its certificate, the authority, and where the agents are. */
+/**
+ * Creates the client certificate file for clusterctl, which contains a private key, its certificate, the CA
+ * certificates and the agents' addresses.
+ */
 public final class AccessFile {
     private AccessFile() {}
 
     /**
-     * @param end after which it opens nothing; {@link #NO_END} where the file lies beside the authority's key anyway
-     * @param endpoints api addresses of agents
-     * @throws IdentityException without the authority's key
+     * Returns the content of a new client certificate file.
+     *
+     * @param end the expiry time; {@link #NO_END} if the file is stored next to the CA key anyway
+     * @param endpoints the API addresses of the agents
+     * @throws IdentityException if the CA key is not available
      */
     public static String of(Authority authority, Caller caller, Instant end, List<String> endpoints)
             throws IdentityException {
         Authority.Signer signer = authority
                 .signer()
                 .orElseThrow(() -> new IdentityException(
-                        "no access can be made here: " + Authority.KEY + " is not among the secrets"));
+                        "cannot issue a client certificate on this node: " + Authority.KEY + " is not in the secrets directory"));
         try {
             KeyPair keys = Certificates.newKeys();
             X509Certificate certificate = signer.issue(caller, List.of(), end, keys.getPublic());
-            return "Access of " + caller.name() + " to cluster " + caller.cluster() + ": as secret as a password.\n"
-                    + "cluster: " + caller.cluster() + "\n"
-                    + "endpoints: " + String.join(",", endpoints) + "\n"
-                    + KeyFile.text(keys.getPrivate())
-                    + KeyFile.text(certificate)
-                    + authority.trusted().stream().map(KeyFile::text).collect(Collectors.joining());
+            return "Client certificate of " + caller.name() + " for cluster " + caller.cluster() + ". Keep this file as secret as a password.\n" + "cluster: " + caller.cluster() + "\n" + "endpoints: " + String.join(",", endpoints) + "\n" + KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate) + authority.trusted().stream().map(KeyFile::text).collect(Collectors.joining());
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK makes keys on this curve", e);
+            throw new IllegalStateException("could not create a key on an elliptic curve that every JDK supports", e);
         }
     }
 
-    /** For who can make himself another one at any time. */
+    /**
+     * The expiry time of a certificate that never expires, for users who could issue themselves a new one at any time.
+     */
     public static final Instant NO_END = Certificates.NEVER;
 }

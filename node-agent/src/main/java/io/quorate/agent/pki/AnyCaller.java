@@ -7,8 +7,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets every caller finish its handshake, whatever it shows. For a port behind which each call is judged: there a refusal can be told in words,
- * and also reaches who resumes a session, for which nobody asks a trust manager. As one who dials, it trusts nobody.
+ * A trust manager that lets every client complete the handshake, whatever certificate it presents. It is used for ports
+ * on which each call is authorized separately. A refusal can then include a message, and also applies to resumed
+ * sessions, for which no trust manager is consulted. It trusts no server.
  */
 final class AnyCaller extends X509ExtendedTrustManager {
     @Override
@@ -36,7 +37,7 @@ final class AnyCaller extends X509ExtendedTrustManager {
     }
 
     private static IllegalStateException dialled() {
-        return new IllegalStateException("this is for ports that are listened on");
+        return new IllegalStateException("this trust manager supports only incoming connections");
     }
 
     @Override

@@ -16,26 +16,27 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Who says who belongs to a cluster: whoever it has signed a certificate for. Its files lie among the secrets, the same on every node.
+ * The certificate authority (CA) of a cluster. A node or user belongs to the cluster if the CA has signed its
+ * certificate. The CA files are in the secrets directory, and are identical on every node.
  *
- * @param trusted at least one; several while one takes the other's place
- * @param signer empty where the key is kept elsewhere
+ * @param trusted the trusted CA certificates: at least one, and several during a CA rotation
+ * @param signer the signing key; empty if the key is stored elsewhere
  */
 public record Authority(List<X509Certificate> trusted, Optional<Signer> signer) {
-    /** Certificates; no secret. */
+    /** The name of the file with the CA certificates, which are not secret. */
     public static final String CERTIFICATES = "authority.pem";
 
-    /** In the state directory of an agent that speaks TLS. */
+    /** The name of the marker file in the state directory of an agent that uses TLS. */
     public static final String SPOKEN = "speaks-tls";
 
-    /** Whoever has it can make an operator of himself. */
+    /** The name of the file with the CA key. Anyone who has this key can issue an operator certificate. */
     public static final String KEY = "authority.key";
 
     public Authority {
         trusted = List.copyOf(trusted);
     }
 
-    /** Signs, and trusts what it has signed. */
+    /** A CA certificate and its private key, which together issue certificates. */
     record Signer(X509Certificate certificate, PrivateKey key) {
         X509Certificate issue(Caller caller, List<String> hosts, Instant end, PublicKey subject)
                 throws GeneralSecurityException {
@@ -43,35 +44,37 @@ public record Authority(List<X509Certificate> trusted, Optional<Signer> signer) 
         }
     }
 
-    /** Whether there is one: only its certificates say so. */
+    /** Returns true if the secrets directory contains a CA. Only the certificate file determines this. */
     public static boolean isIn(Path secrets) {
         return Files.exists(secrets.resolve(CERTIFICATES));
     }
 
     /**
-     * Whether an agent speaks TLS: there is an authority, or it has spoken TLS before. Secrets that are not there for a moment make no agent speak
-     * plaintext.
+     * Returns true if the agent must use TLS, because a CA exists or the agent has used TLS before. Temporarily missing
+     * secrets therefore never make an agent fall back to plaintext.
      */
     public static boolean isNeeded(Path secrets, Path state) {
         return isIn(secrets) || Files.exists(state.resolve(SPOKEN));
     }
 
-    /** @throws IdentityException if its files cannot be used */
+    /**
+     * Reads the CA from the secrets directory.
+     *
+     * @throws IdentityException if the CA files are missing or invalid
+     */
     public static Authority read(Path secrets) throws IdentityException {
         Path file = secrets.resolve(CERTIFICATES);
         if (!isIn(secrets)) {
             throw new IdentityException(
-                    file + " is missing, and this agent has spoken TLS: copy it from another node, or say"
-                            + " 'transport: plaintext' in the agent's file");
+                    "file " + file + " is missing, but this agent has used TLS before: copy the file from another node, or set 'transport: plaintext' in the agent configuration file");
         }
         List<X509Certificate> trusted = KeyFile.read(file).certificates();
         if (trusted.isEmpty()) {
-            throw new IdentityException(file + " holds no certificate: copy it from another node");
+            throw new IdentityException("file " + file + " contains no certificate: copy it from another node");
         }
         for (X509Certificate certificate : trusted) {
             if (certificate.getBasicConstraints() < 0) {
-                throw new IdentityException(file + " holds a certificate that may sign no others ("
-                        + certificate.getSubjectX500Principal() + "): allowed are authorities");
+                throw new IdentityException("file " + file + " contains a certificate that cannot sign other certificates (" + certificate.getSubjectX500Principal() + "): expected only CA certificates");
             }
         }
         Path key = secrets.resolve(KEY);
@@ -81,20 +84,19 @@ public record Authority(List<X509Certificate> trusted, Optional<Signer> signer) 
     private static Signer signer(Path file, List<X509Certificate> trusted) throws IdentityException {
         List<PrivateKey> keys = KeyFile.readSecret(file).keys();
         if (keys.size() != 1) {
-            throw new IdentityException(file + " holds " + keys.size() + " keys: allowed is one");
+            throw new IdentityException("file " + file + " contains " + keys.size() + " keys: expected exactly one");
         }
         return trusted.stream()
                 .filter(certificate -> KeyFile.belongsTo(keys.get(0), certificate))
                 .findFirst()
                 .map(certificate -> new Signer(certificate, keys.get(0)))
-                .orElseThrow(() -> new IdentityException(file + " is not the key of "
-                        + file.resolveSibling(CERTIFICATES) + ": copy both from one node"));
+                .orElseThrow(() -> new IdentityException("the key in " + file + " does not match any certificate in " + file.resolveSibling(CERTIFICATES) + ": copy both files from the same node"));
     }
 
     /**
-     * Makes a new one in a directory that only its owner can read.
+     * Creates a new CA in a directory that only its owner can read.
      *
-     * @return the files, the key first
+     * @return the created files, with the key first
      */
     public static List<Path> make(Path secrets) throws IOException {
         try {
@@ -104,32 +106,32 @@ public record Authority(List<X509Certificate> trusted, Optional<Signer> signer) 
             Path certificates = secrets.resolve(CERTIFICATES);
             DurableFiles files = DurableFiles.secretsOfAgent();
             files.write(key, KeyFile.text(keys.getPrivate()));
-            // Last: with it the authority is there.
+            // Write the certificate last, because this file indicates that the CA exists.
             files.write(certificates, KeyFile.text(certificate));
             return List.of(key, certificates);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK makes keys on this curve", e);
+            throw new IllegalStateException("could not create a key on an elliptic curve that every JDK supports", e);
         }
     }
 
     /**
-     * Lets a machine become this node.
+     * Creates a join token that lets a machine become the given node.
      *
-     * @param life of the node, as it is recorded: it is good for no other
-     * @throws IdentityException without the authority's key
+     * @param life the recorded incarnation of the node; the token is valid only for this incarnation
+     * @throws IdentityException if the CA key is not available
      */
     public Invitation invite(String cluster, NodeId node, MemberLife life, Instant now) throws IdentityException {
         Signer inviting = signer.orElseThrow(
-                () -> new IdentityException("nobody can be invited here: " + KEY + " is not among the secrets"));
+                () -> new IdentityException("cannot create a join token on this node: " + KEY + " is not in the secrets directory"));
         return new InvitationSeal(cluster, inviting).invite(node, life, now);
     }
 
-    /** Whether one of those that are trusted has signed it. Dates are not looked at. */
+    /** Returns true if a trusted CA has signed the certificate. Validity dates are not checked. */
     boolean hasSigned(X509Certificate certificate) {
         return signerOf(certificate).isPresent();
     }
 
-    /** Which of those that are trusted has signed it. */
+    /** Returns the trusted CA certificate that has signed the given certificate. */
     Optional<X509Certificate> signerOf(X509Certificate certificate) {
         return trusted.stream()
                 .filter(authority -> isSignedBy(certificate, authority))
@@ -148,7 +150,7 @@ public record Authority(List<X509Certificate> trusted, Optional<Signer> signer) 
         }
     }
 
-    /** As people compare it between nodes. */
+    /** Returns the fingerprints of the CA certificates, which operators can compare between nodes. */
     public String fingerprint() {
         return trusted.stream().map(Certificates::fingerprint).collect(Collectors.joining(" and "));
     }

@@ -10,12 +10,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Whom a certificate is for. It says so in a name of its own kind, {@code quorate://CLUSTER/ROLE/NAME}, among the subject's alternative names.
+ * The identity in a certificate. It is stored as a subject alternative name of the form
+ * {@code quorate://CLUSTER/ROLE/NAME}.
  *
- * @param cluster the only one in which it counts
+ * @param cluster the only cluster in which the certificate is valid
  */
 public record Caller(String cluster, Role role, String name) {
-    /** What a name of a person may be. */
+    /** Describes the valid user names, for error messages. */
     public static final String RULE =
             "1 to 40 letters, digits, dots, hyphens, @ or _, beginning with a letter or digit";
 
@@ -25,15 +26,18 @@ public record Caller(String cluster, Role role, String name) {
     /** The type of an alternative name that is a URI. */
     private static final int URI_NAME = 6;
 
-    /** What somebody may do. */
+    /** The permissions of a caller. */
     public enum Role {
-        /** An agent. */
+        /** The agent of a cluster member. */
         NODE,
-        /** May change everything. */
+        /** A user with full read and write access. */
         OPERATOR,
-        /** May look at everything. */
+        /** A user with read-only access. */
         VIEWER,
-        /** A machine that is to become this node, and has no certificate yet: shows an {@link Invitation}, and may join with it. */
+        /**
+         * A machine that is about to become this node and has no certificate yet. It presents an {@link Invitation},
+         * which allows it only to join.
+         */
         INVITED;
 
         String word() {
@@ -49,7 +53,7 @@ public record Caller(String cluster, Role role, String name) {
         return "quorate://" + cluster + "/" + role.word() + "/" + name;
     }
 
-    /** Empty when it was made for something else. */
+    /** Returns the identity in the certificate, or empty if the certificate was not issued for Quorate. */
     static Optional<Caller> of(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -67,12 +71,12 @@ public record Caller(String cluster, Role role, String name) {
         }
     }
 
-    /** For people: {@code alice is a viewer}. */
+    /** Returns a description for messages, such as {@code alice is a viewer}. */
     public String sentence() {
         return switch (role) {
             case OPERATOR -> name + " is an operator";
             case NODE, VIEWER -> name + " is a " + role.word();
-            case INVITED -> name + " is invited, and has not joined yet";
+            case INVITED -> name + " has a join token and has not joined yet";
         };
     }
 }

@@ -20,12 +20,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Makes keys and certificates (RFC 5280). The JDK reads certificates and makes none. */
+/** Creates keys and X.509 certificates (RFC 5280). The JDK can read certificates but has no API to create them. */
 final class Certificates {
-    /** Wall clocks are for people: what has no end is valid whatever a clock says. */
+    /**
+     * The start of every validity period, so that a certificate without an expiry is valid whatever the wall clock
+     * shows.
+     */
     static final Instant ALWAYS = Instant.EPOCH;
 
-    /** RFC 5280, 4.1.2.5: there is no well-defined end. */
+    /** The value that means "no well-defined expiration date" (RFC 5280, section 4.1.2.5). */
     static final Instant NEVER = Instant.parse("9999-12-31T23:59:59Z");
 
     private static final String SIGNATURE = "SHA256withECDSA";
@@ -43,7 +46,7 @@ final class Certificates {
     private static final byte[] SERVER = Der.identifier("1.3.6.1.5.5.7.3.1");
     private static final byte[] CLIENT = Der.identifier("1.3.6.1.5.5.7.3.2");
 
-    /** Bits of a key's usage, the first one highest. */
+    /** The key usage bits, with the first bit as the most significant one. */
     private static final byte[] SIGNS_CERTIFICATES = Der.bits(2, new byte[] {0x04});
 
     private static final byte[] SIGNS_HANDSHAKES = Der.bits(7, new byte[] {(byte) 0x80});
@@ -62,7 +65,7 @@ final class Certificates {
         return generator.generateKeyPair();
     }
 
-    /** One that signs others, and itself. */
+    /** Creates a self-signed CA certificate. */
     static X509Certificate authority(KeyPair keys, String name) throws GeneralSecurityException {
         byte[] subject = name(name);
         byte[] extensions = Der.sequence(
@@ -73,9 +76,10 @@ final class Certificates {
     }
 
     /**
-     * One of a node or a person.
+     * Issues a certificate for a node or a user.
      *
-     * @param hosts names and addresses by which programs that know nothing of Quorate may know it; none for a person
+     * @param hosts the host names and addresses against which programs other than Quorate can verify the certificate;
+     *     empty for a user
      */
     static X509Certificate issued(
             Caller caller,
@@ -97,18 +101,18 @@ final class Certificates {
                 extension(SUBJECT_KEY, false, Der.octets(identifier(key))),
                 extension(AUTHORITY_KEY, false, Der.sequence(Der.implicit(0, identifier(authority.getPublicKey())))));
         byte[] issuer = authority.getSubjectX500Principal().getEncoded();
-        // Two words: no program can take it for the name of a host.
+        // The common name has two words, so that no program can mistake it for a host name.
         return signed(
                 issuer, name(caller.role().word() + " " + caller.name()), ALWAYS, end, key, extensions, authorityKey);
     }
 
-    /** The beginning of a key's identifier, as people compare it. */
+    /** Returns the first bytes of the key identifier, for operators to compare. */
     static String fingerprint(X509Certificate certificate) {
         try {
             byte[] identifier = identifier(certificate.getPublicKey());
             return String.format("%02x%02x%02x%02x", identifier[0], identifier[1], identifier[2], identifier[3]);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available, although every JDK must support it", e);
         }
     }
 
@@ -148,7 +152,7 @@ final class Certificates {
                 : Der.sequence(Der.identifier(identifier), Der.octets(content));
     }
 
-    /** An address as itself, anything else as a name. */
+    /** Encodes a subject alternative name: an IP address as an address, and anything else as a DNS name. */
     private static byte[] host(String host) {
         return HostAddress.parse(host)
                 .map(InetAddress::getAddress)

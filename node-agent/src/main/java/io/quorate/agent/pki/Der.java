@@ -8,7 +8,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** Writes values in DER (ITU-T X.690), as far as certificates need them. Pure. */
+/** Encodes values in DER (ITU-T X.690). It supports only the types that certificates need. */
 final class Der {
     private static final int SEQUENCE = 0x30;
     private static final int SET = 0x31;
@@ -23,7 +23,7 @@ final class Der {
     private static final int CONTEXT = 0x80;
     private static final int CONSTRUCTED = 0x20;
 
-    /** RFC 5280, 4.1.2.5: later years have four digits. */
+    /** From this year on, dates are encoded with a four-digit year (RFC 5280, section 4.1.2.5). */
     private static final int FIRST_YEAR_IN_FOUR_DIGITS = 2050;
 
     private static final int LONG_LENGTH = 0x80;
@@ -56,7 +56,11 @@ final class Der {
         return value(UTF8_STRING, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** @param unused how many of the last bits do not count */
+    /**
+     * Encodes a bit string.
+     *
+     * @param unused the number of unused bits at the end
+     */
     static byte[] bits(int unused, byte[] content) {
         return value(BIT_STRING, new byte[] {(byte) unused}, content);
     }
@@ -70,7 +74,11 @@ final class Der {
         return value(isLate ? GENERALIZED_TIME : UTC_TIME, text.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** @param dotted such as {@code 2.5.29.17} */
+    /**
+     * Encodes an object identifier.
+     *
+     * @param dotted the identifier in dotted notation, such as {@code 2.5.29.17}
+     */
     static byte[] identifier(String dotted) {
         String[] numbers = dotted.split("\\.", -1);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -87,12 +95,12 @@ final class Der {
         return value(OBJECT_IDENTIFIER, bytes.toByteArray());
     }
 
-    /** Replaces the type of what it holds. */
+    /** Encodes an implicitly tagged value, whose tag replaces that of the content. */
     static byte[] implicit(int number, byte[] content) {
         return value(CONTEXT | number, content);
     }
 
-    /** Wraps what it holds. */
+    /** Encodes an explicitly tagged value, which wraps the encoded content. */
     static byte[] explicit(int number, byte[] content) {
         return value(CONTEXT | CONSTRUCTED | number, content);
     }

@@ -5,13 +5,13 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Tells addresses from names without asking anybody. Pure. */
+/** Distinguishes IP addresses from host names without a DNS lookup. */
 final class HostAddress {
     private static final Pattern IPV4 = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
 
     private HostAddress() {}
 
-    /** Empty for a name. */
+    /** Parses an IP address literal, or returns empty for a host name. */
     static Optional<InetAddress> parse(String host) {
         if (!host.contains(":") && !IPV4.matcher(host).matches()) {
             return Optional.empty();

@@ -9,7 +9,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** For a machine that knows nothing but its invitation: takes nodes whose authority, which they send along, is the one that it names. */
+/**
+ * The trust manager of a machine that has only a join token. It accepts a node if the CA certificate in the node's
+ * chain is the one that the token identifies.
+ */
 final class HostTrust extends X509ExtendedTrustManager {
     private final Invitation invitation;
 
@@ -20,24 +23,23 @@ final class HostTrust extends X509ExtendedTrustManager {
     private void requireHost(X509Certificate[] chain) throws CertificateException {
         if (chain.length == 1) {
             throw new CertificateException(
-                    "it does not say who its authority is: its agent is of a release without invitations");
+                    "the server did not send its CA certificate: its agent version does not support join tokens");
         }
         X509Certificate authority = Arrays.stream(chain)
                 .skip(1)
                 .filter(sent -> InvitationSeal.name(sent.getPublicKey()).equals(invitation.authority()))
                 .findFirst()
                 .orElseThrow(() -> new CertificateException(
-                        "it has another authority than the cluster that has made the invitation for "
-                                + invitation.node()));
+                        "the server uses a different certificate authority than the cluster that issued the join token for " + invitation.node()));
         try {
             chain[0].verify(authority.getPublicKey());
         } catch (GeneralSecurityException e) {
-            throw new CertificateException("its certificate was not signed by the authority that it sends along", e);
+            throw new CertificateException("the server's certificate is not signed by the CA certificate that it sent", e);
         }
         if (Caller.of(chain[0])
                 .filter(caller -> caller.role() == Caller.Role.NODE)
                 .isEmpty()) {
-            throw new CertificateException("it is no node: its certificate is a person's");
+            throw new CertificateException("the server is not a cluster node: it presented a user certificate");
         }
     }
 
@@ -74,7 +76,7 @@ final class HostTrust extends X509ExtendedTrustManager {
     }
 
     private static IllegalStateException listened() {
-        return new IllegalStateException("this is for who dials");
+        return new IllegalStateException("this trust manager supports only outgoing connections");
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.quorate.agent.pki;
 
-/** A file that says who somebody is cannot be used; the message names it and what to do. */
+/** Thrown when a key or certificate file cannot be used. The message names the file and the remedy. */
 public final class IdentityException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -6,44 +6,48 @@ import java.util.regex.Pattern;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * With it a machine becomes one certain node: {@code n2.20810.AUTHORITY.PROOF}, or {@code n4.20810-2.AUTHORITY.PROOF} in a later {@link MemberLife}. Whoever has it gets the cluster's secrets until its node has joined, so
- * {@link #text} is as secret as a password, and {@link #toString} tells nothing of it.
+ * A token that lets a machine become one specific node. Its format is {@code n2.20810.AUTHORITY.PROOF}, or
+ * {@code n4.20810-2.AUTHORITY.PROOF} for a later {@link MemberLife}. Anyone who has the token can obtain the cluster's
+ * secrets until the node has joined, so {@link #text} is as secret as a password, and {@link #toString} does not reveal
+ * it.
  *
- * @param lastDay on which it is good, in days since 1970, by the clock of the node that is asked
- * @param life of the node; in another one it is good for nothing
- * @param authority the beginning of the hash of its public key: nobody else is trusted
- * @param proof that somebody with the authority's key has made it
+ * @param lastDay the last day on which the token is valid, in days since 1970, by the clock of the node that checks it
+ * @param life the incarnation of the node; the token is not valid for any other
+ * @param authority a prefix of the hash of the CA's public key; the joining machine trusts only this CA
+ * @param proof the authentication code, which shows that the token was created with the CA key
  */
 public record Invitation(NodeId node, long lastDay, MemberLife life, String authority, String proof) {
     static final int SECRET_BYTES = 16;
 
-    /** In base64url, without padding. */
+    /** The length of a secret part in base64url, without padding. */
     private static final int SECRET_LENGTH = 22;
 
     private static final int LONGEST = 200;
     private static final int PARTS = 4;
     private static final Pattern SECRET = Pattern.compile("[A-Za-z0-9_-]*");
-    /** The day, then the life of its node unless that is the first: its Raft incarnation, and the recovery if there was one. */
+    /**
+     * Matches the last day, followed by the node's Raft incarnation unless it is the first, and by the recovery number
+     * if there was a recovery.
+     */
     private static final Pattern DAY =
             Pattern.compile("([1-9][0-9]{0,5})(?:-([2-9]|[1-9][0-9]{1,8})(?:-([1-9][0-9]{0,8}))?)?");
 
     private static final Pattern SPACE = Pattern.compile("[\\s\\p{Z}\\p{Cntrl}]");
-    private static final String AGAIN = ": copy the whole line once more, as one line";
+    private static final String AGAIN = ": copy the entire command again, as a single line";
     private static final String OTHER =
-            "this is no invitation, which looks like n2.20810.x.y, with 22 characters in the places of"
-                    + " x and of y: 'clusterctl member invite NODE' prints one";
+            "invalid join token: expected the form n2.20810.x.y, where x and y have 22 characters each. Run 'clusterctl member invite NODE' to print a token";
 
     /**
-     * Reads what a person has pasted.
+     * Parses a token that a user has pasted.
      *
-     * @throws InvitationException saying how it differs from what was printed
+     * @throws InvitationException if the text is malformed; the message explains how it differs from a printed token
      */
     public static Invitation parse(String pasted) throws InvitationException {
         String text = pasted.strip();
         Matcher space = SPACE.matcher(text);
         if (space.find()) {
             throw new InvitationException(
-                    "the invitation has a blank or a line break after " + space.start() + " characters" + AGAIN);
+                    "the join token contains a space or a line break after " + space.start() + " characters" + AGAIN);
         }
         String[] parts = text.split("\\.", -1);
         if (text.length() > LONGEST || !NodeId.isValid(parts[0]) || parts.length > PARTS) {
@@ -59,8 +63,7 @@ public record Invitation(NodeId node, long lastDay, MemberLife life, String auth
             throw new InvitationException(OTHER);
         }
         if (parts[2].length() != SECRET_LENGTH || parts[3].length() > SECRET_LENGTH) {
-            throw new InvitationException("the invitation for " + parts[0]
-                    + " was changed: it does not have as many characters as were printed" + AGAIN);
+            throw new InvitationException("the join token for " + parts[0] + " has been altered, because it has the wrong length" + AGAIN);
         }
         if (parts[3].length() < SECRET_LENGTH) {
             throw cutOff(text);
@@ -76,21 +79,21 @@ public record Invitation(NodeId node, long lastDay, MemberLife life, String auth
     }
 
     private static InvitationException cutOff(String text) {
-        return new InvitationException("the invitation is cut off after " + text.length() + " characters" + AGAIN);
+        return new InvitationException("the join token is truncated after " + text.length() + " characters" + AGAIN);
     }
 
-    /** What is pasted. */
+    /** Returns the token in the form that users copy and paste. */
     public String text() {
         return node + "." + lastDay + life.text() + "." + authority + "." + proof;
     }
 
-    /** Trusts nodes of the cluster that has invited, and nobody else. */
+    /** Returns a trust manager that accepts only nodes of the cluster that issued this token. */
     public X509ExtendedTrustManager hosts() {
         return new HostTrust(this);
     }
 
     @Override
     public String toString() {
-        return "an invitation for " + node;
+        return "a join token for " + node;
     }
 }

@@ -1,6 +1,9 @@
 package io.quorate.agent.pki;
 
-/** Why a text is no invitation, or one that lets nobody in. The message is for a person, and has nothing of the text that is secret. */
+/**
+ * Thrown when a join token is malformed or is not accepted. The message is meant for the user and contains no secret
+ * part of the token.
+ */
 public final class InvitationException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -15,16 +15,21 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Makes invitations, and tells those that it has made: whoever has the authority's key can do both, and nobody has to remember any. The same life of a
- * node gets the same one all day long.
+ * Creates and verifies join tokens. Both need only the CA key, so tokens are not stored anywhere. The same incarnation
+ * of a node gets the same token throughout a day.
  */
 final class InvitationSeal {
     private static final String HMAC = "HmacSHA256";
 
-    /** What else may ever be derived from the authority's key has another purpose here. */
+    /**
+     * The purpose label for key derivation. Any other key that is derived from the CA key must use a different label.
+     */
     private static final byte[] PURPOSE = "quorate invitation".getBytes(StandardCharsets.US_ASCII);
 
-    /** Whoever makes one names the next day; clocks may differ by another one. */
+    /**
+     * How far in the future the last day of a token may be. A new token names the next day, and clocks may differ by
+     * one more day.
+     */
     private static final long MOST_DAYS_AHEAD = 2;
 
     private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
@@ -37,14 +42,14 @@ final class InvitationSeal {
         this.signer = signer;
     }
 
-    /** Good for a day from now: until the next one ends, where the clock of Greenwich counts. */
+    /** Creates a token that is valid until the end of the next day in UTC, and so for at least 24 hours. */
     Invitation invite(NodeId node, MemberLife life, Instant now) {
         long lastDay = day(now) + 1;
         return new Invitation(
                 node, lastDay, life, name(signer.certificate().getPublicKey()), proof(node, lastDay, life));
     }
 
-    /** Whether it was made with this key, for this cluster, and is as it was then. */
+    /** Returns true if the token was created with this key for this cluster, and has not been altered. */
     boolean hasMade(Invitation invitation) {
         return isSame(invitation.authority(), name(signer.certificate().getPublicKey()))
                 && isSame(invitation.proof(), proof(invitation.node(), invitation.lastDay(), invitation.life()));
@@ -55,8 +60,9 @@ final class InvitationSeal {
     }
 
     /**
-     * Who has made it has a clock that is days ahead: it would be good for longer than it says. Not asked during a founding, which no clock may stop, and
-     * which ends those for its nodes.
+     * Returns true if the issuer's clock was days ahead, so that the token would be valid for too long. Tokens of
+     * initial members are exempt, because a wrong clock must not block the bootstrap, which invalidates those tokens
+     * anyway.
      */
     static boolean isFromTheFuture(Invitation invitation, Instant now) {
         return !invitation.life().equals(MemberLife.FOUNDER) && invitation.lastDay() > day(now) + MOST_DAYS_AHEAD;
@@ -66,19 +72,19 @@ final class InvitationSeal {
         return LocalDate.ofInstant(instant, ZoneOffset.UTC).toEpochDay();
     }
 
-    /** How an invitation names the authority. */
+    /** Returns the hash by which a join token identifies the CA. */
     static String name(PublicKey authority) {
         try {
             return shortened(MessageDigest.getInstance("SHA-256").digest(authority.getEncoded()));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available, although every JDK must support it", e);
         }
     }
 
     private String proof(NodeId node, long lastDay, MemberLife life) {
-        // The number itself: the same key may be written in several ways.
+        // Use the private scalar, because the same key can have several encodings.
         byte[] key = ((ECPrivateKey) signer.key()).getS().toByteArray();
-        // None of the names can have a slash.
+        // The separator is unambiguous, because none of the names can contain a slash.
         String subject = cluster + "/" + node + "/" + lastDay + life.text();
         return shortened(hmac(hmac(key, PURPOSE), subject.getBytes(StandardCharsets.US_ASCII)));
     }
@@ -89,7 +95,7 @@ final class InvitationSeal {
             mac.init(new SecretKeySpec(key, HMAC));
             return mac.doFinal(text);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK has " + HMAC, e);
+            throw new IllegalStateException("an algorithm that every JDK must support is not available: " + HMAC, e);
         }
     }
 
@@ -97,7 +103,7 @@ final class InvitationSeal {
         return BASE64.encodeToString(Arrays.copyOf(hash, Invitation.SECRET_BYTES));
     }
 
-    /** Takes equally long wherever they differ. */
+    /** Compares two strings in constant time. */
     private static boolean isSame(String one, String other) {
         return MessageDigest.isEqual(
                 one.getBytes(StandardCharsets.US_ASCII), other.getBytes(StandardCharsets.US_ASCII));

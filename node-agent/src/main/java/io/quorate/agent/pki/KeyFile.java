@@ -25,9 +25,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What stands in a PEM file (RFC 7468): keys, certificates, and between them text that does not matter.
+ * The keys and certificates in a PEM file (RFC 7468). Text between the blocks is ignored.
  *
- * @param keys those without a password
+ * @param keys the unencrypted private keys
  */
 record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
     private static final Pattern BLOCK =
@@ -37,7 +37,7 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
     private static final String CERTIFICATE = "CERTIFICATE";
     private static final Base64.Encoder LINES = Base64.getMimeEncoder(64, new byte[] {'\n'});
 
-    /** More is no such file, and need not be read whole. */
+    /** The maximum file size. A larger file is rejected without being read. */
     private static final int LARGEST = 1 << 20;
 
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
@@ -47,36 +47,43 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
         certificates = List.copyOf(certificates);
     }
 
-    /** @throws IdentityException if the file is not there, or is no such file */
+    /**
+     * Reads a PEM file.
+     *
+     * @throws IdentityException if the file is missing or is not a valid PEM file
+     */
     static KeyFile read(Path file) throws IdentityException {
         try {
             if (Files.size(file) > LARGEST) {
                 throw new IdentityException(
-                        file + " has more than 1 MiB: allowed is a PEM file with keys and certificates");
+                        "file " + file + " is larger than 1 MiB: expected a PEM file with keys and certificates");
             }
             return parse(RawText.read(file), file.toString());
         } catch (AccessDeniedException e) {
-            throw new IdentityException(file + " cannot be read by the agent's user: give it to that user (chown)");
+            throw new IdentityException("the agent's user cannot read file " + file + ": make that user its owner (chown)");
         } catch (IOException e) {
-            throw new IdentityException(file + " cannot be read: " + e);
+            throw new IdentityException("could not read file " + file + ": " + e);
         }
     }
 
-    /** The same for a file with a key, which nobody but its owner may read. */
+    /** Reads a PEM file that contains a private key, and requires that only its owner can read it. */
     static KeyFile readSecret(Path file) throws IdentityException {
         try {
             Set<PosixFilePermission> mode = Files.getPosixFilePermissions(file);
             if (!OWNER_ONLY.containsAll(mode)) {
-                throw new IdentityException(file + " has mode " + PosixFilePermissions.toString(mode)
-                        + ", and holds a key: allowed is 0600 (chmod 600 " + file + ")");
+                throw new IdentityException("private key file " + file + " has mode " + PosixFilePermissions.toString(mode) + ": expected 0600 (chmod 600 " + file + ")");
             }
         } catch (IOException e) {
-            throw new IdentityException(file + " cannot be examined: " + e);
+            throw new IdentityException("could not read the permissions of file " + file + ": " + e);
         }
         return read(file);
     }
 
-    /** @param origin of the text, for messages */
+    /**
+     * Parses PEM text.
+     *
+     * @param origin the source of the text, for error messages
+     */
     static KeyFile parse(String text, String origin) throws IdentityException {
         List<PrivateKey> keys = new ArrayList<>();
         List<X509Certificate> certificates = new ArrayList<>();
@@ -89,16 +96,15 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
                         keys.add(KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(content)));
                     case CERTIFICATE -> certificates.add(certificate(content));
                     default ->
-                        throw new IdentityException(origin + " holds a block '" + block.group(1) + "': allowed are "
-                                + CERTIFICATE + " and " + KEY + " (EC, PKCS#8, without a password)");
+                        throw new IdentityException(origin + " contains an unsupported PEM block '" + block.group(1) + "': expected " + CERTIFICATE + " or " + KEY + " (EC, PKCS#8, without a password)");
                 }
             } catch (GeneralSecurityException | IllegalArgumentException e) {
                 throw new IdentityException(
-                        origin + " holds a block '" + block.group(1) + "' that cannot be read: " + e.getMessage());
+                        origin + " contains an invalid PEM block '" + block.group(1) + "': " + e.getMessage());
             }
         }
         if (BEGINNING.matcher(text).results().count() != whole) {
-            throw new IdentityException(origin + " is damaged: not every block that begins in it ends as it should");
+            throw new IdentityException(origin + " is corrupt: it contains an incomplete PEM block");
         }
         return new KeyFile(keys, certificates);
     }
@@ -108,7 +114,7 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(content));
     }
 
-    /** Whether the key is the certificate's. */
+    /** Returns true if the private key matches the certificate. */
     static boolean belongsTo(PrivateKey key, X509Certificate certificate) {
         try {
             byte[] sample = {1};
@@ -128,7 +134,7 @@ record KeyFile(List<PrivateKey> keys, List<X509Certificate> certificates) {
         try {
             return block(CERTIFICATE, certificate.getEncoded());
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("a certificate that was read has an encoding", e);
+            throw new IllegalStateException("could not encode a certificate that was already parsed", e);
         }
     }
 

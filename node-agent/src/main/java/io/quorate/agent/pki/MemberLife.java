@@ -4,21 +4,22 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 
 /**
- * Which life of a member an invitation is for. A member that is replaced begins another one, and what its former machine was given counts no more.
+ * The incarnation of a member for which a join token is valid. Replacing a member starts a new incarnation, which
+ * invalidates the tokens of its previous machine.
  *
- * @param raftIncarnation number of its Raft identity
- * @param recovery of the quorum: each one begins to count the identities anew
+ * @param raftIncarnation the number of the member's Raft identity
+ * @param recovery the number of the quorum recovery; each recovery restarts the numbering of the identities
  */
 public record MemberLife(int raftIncarnation, int recovery) {
-    /** Of a node with which the cluster is founded. */
+    /** The incarnation of an initial member of the cluster. */
     public static final MemberLife FOUNDER = new MemberLife(Member.FIRST_INCARNATION, 0);
 
-    /** As it is recorded. */
+    /** Returns the recorded incarnation of the member. */
     public static MemberLife of(Member member, ClusterState state) {
         return new MemberLife(member.raftIncarnation(), state.recovery());
     }
 
-    /** What follows the day in an invitation. */
+    /** Returns the suffix that follows the day in a join token. */
     String text() {
         if (equals(FOUNDER)) {
             return "";

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who this node is, and whom it knows. Its key and certificate are made anew at each start where the authority's key is; else those of before
- * are kept. They have no end, so nothing has to be renewed.
+ * The TLS identity of this node, and the identities that it trusts. If the CA key is available, a new key and
+ * certificate are created at each start. Otherwise the existing ones are reused. The certificate never expires, so it
+ * needs no renewal.
  */
 public final class NodeIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
@@ -31,15 +32,17 @@ public final class NodeIdentity {
         this.trust = trust;
     }
 
-    /** Its key, and its certificate: both in one file, which PostgreSQL can take for either. */
+    /** Returns the path of the file with the node's key and certificate. PostgreSQL can use this file for both. */
     public static Path fileIn(Path directory) {
         return directory.resolve(FILE);
     }
 
     /**
-     * @param directory for this node's own file
-     * @param hosts by which its applications know it
-     * @throws IdentityException if this node cannot say who it is
+     * Creates or loads the identity of this node.
+     *
+     * @param directory the directory for this node's key and certificate file
+     * @param hosts the host names and addresses by which applications connect to the node
+     * @throws IdentityException if the node has no usable certificate and cannot create one
      */
     public static NodeIdentity open(
             Authority authority, String cluster, String node, List<String> hosts, Path directory)
@@ -54,15 +57,15 @@ public final class NodeIdentity {
                 if (!Files.exists(file)) {
                     throw e;
                 }
-                // A full disk, say: the primary's agent has to be back before its lease ends.
-                LOG.atWarn().log("the certificate of before is kept: " + e.getMessage());
+                // The disk may be full. Continue anyway, because the primary's agent must be back before its lease
+                // expires.
+                LOG.atWarn().log("reusing the previous node certificate: " + e.getMessage());
             }
         }
         if (Files.exists(file)) {
             return new NodeIdentity(kept(KeyFile.readSecret(file), authority, trust, self, file), trust);
         }
-        throw new IdentityException("this node has no certificate (" + file + "), and none can be made: "
-                + Authority.KEY + " is not among the secrets");
+        throw new IdentityException("this node has no certificate (" + file + ") and cannot create one: " + Authority.KEY + " is not in the secrets directory");
     }
 
     private static X509ExtendedKeyManager make(
@@ -73,13 +76,13 @@ public final class NodeIdentity {
             X509Certificate certificate = signer.issue(caller, hosts, Certificates.NEVER, keys.getPublic());
             DurableFiles files = DurableFiles.secretsOfAgent();
             files.makeDirectory(directory);
-            // One file, so that key and certificate are replaced at one instant.
+            // Use one file, so that the key and the certificate are replaced atomically.
             files.write(file, KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate));
             return new OwnKey(keys.getPrivate(), certificate, signer.certificate());
         } catch (IOException e) {
-            throw new IdentityException(file + " cannot be written: " + e);
+            throw new IdentityException("could not write file " + file + ": " + e);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK makes keys on this curve", e);
+            throw new IllegalStateException("could not create a key on an elliptic curve that every JDK supports", e);
         }
     }
 
@@ -88,32 +91,28 @@ public final class NodeIdentity {
         if (file.keys().size() != 1
                 || file.certificates().isEmpty()
                 || !KeyFile.belongsTo(file.keys().get(0), file.certificates().get(0))) {
-            throw new IdentityException(path + " does not hold a key and its certificate: remove it, and put "
-                    + Authority.KEY + " among the secrets for one start");
+            throw new IdentityException("file " + path + " does not contain a key and its certificate: remove it, and put " + Authority.KEY + " in the secrets directory for one start");
         }
         X509Certificate certificate = file.certificates().get(0);
         Trust.Verdict verdict = trust.judge(certificate);
         if (!verdict.caller().equals(Optional.of(self))) {
-            throw new IdentityException("the certificate in " + path + " "
-                    + verdict.caller()
-                            .map(other -> "is another's: " + other.sentence())
-                            .orElse(verdict.refusal()));
+            throw new IdentityException("the certificate in " + path + " " + verdict.caller().map(other -> "was issued for a different identity: " + other.sentence()).orElse(verdict.refusal()));
         }
         return new OwnKey(
                 file.keys().get(0), certificate, authority.signerOf(certificate).orElseThrow());
     }
 
-    /** What this node shows. */
+    /** Returns the key manager with the certificate that this node presents. */
     public X509ExtendedKeyManager key() {
         return key;
     }
 
-    /** For connections between nodes. */
+    /** Returns the trust manager for connections between nodes. */
     public X509ExtendedTrustManager nodesOnly() {
         return new NodeTrust(trust);
     }
 
-    /** For a port whose calls are judged one by one, by {@link #trust}. */
+    /** Returns the trust manager for a port on which each call is authorized separately, with {@link #trust}. */
     public X509ExtendedTrustManager anyCaller() {
         return new AnyCaller();
     }

@@ -8,8 +8,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes nodes of this cluster, and nobody else, at both ends of a connection. The JDK compares no names when such a manager judges: a person's
- * certificate would else do for a node.
+ * A trust manager that accepts only nodes of this cluster, on both ends of a connection. The JDK does no name
+ * verification with such a trust manager, so without this check a user's certificate would be accepted for a node.
  */
 final class NodeTrust extends X509ExtendedTrustManager {
     private final Trust trust;
@@ -21,11 +21,11 @@ final class NodeTrust extends X509ExtendedTrustManager {
     private void requireNode(X509Certificate[] chain) throws CertificateException {
         Trust.Verdict verdict = trust.judge(chain[0]);
         if (verdict.caller().isEmpty()) {
-            throw new CertificateException("the certificate of the other side " + verdict.refusal());
+            throw new CertificateException("the peer's certificate " + verdict.refusal());
         }
         Caller caller = verdict.caller().get();
         if (caller.role() != Caller.Role.NODE) {
-            throw new CertificateException("the other side is no node: " + caller.sentence());
+            throw new CertificateException("the peer is not a cluster node: " + caller.sentence());
         }
     }
 

@@ -8,7 +8,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Shows the same key to everybody, whatever authorities they name. */
+/** A key manager that presents the same certificate to every peer, regardless of the CAs that the peer asks for. */
 final class OwnKey extends X509ExtendedKeyManager {
     private static final String ALIAS = "node";
 
@@ -16,7 +16,12 @@ final class OwnKey extends X509ExtendedKeyManager {
     private final X509Certificate certificate;
     private final X509Certificate authority;
 
-    /** @param authority has signed the certificate, and is sent along: who is invited knows its hash only */
+    /**
+     * Creates a key manager for the given key and certificate.
+     *
+     * @param authority the CA certificate that signed it; it is sent in the chain, because a machine with a join token
+     *     knows only its hash
+     */
     OwnKey(PrivateKey key, X509Certificate certificate, X509Certificate authority) {
         this.key = key;
         this.certificate = certificate;

@@ -16,21 +16,22 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a node's PostgreSQL shows to who connects by TLS. */
+/** Reads and creates the certificate that a node's PostgreSQL server presents to TLS clients. */
 public final class ServerCertificate {
-    /** The first one in a file is the server's own; before it there may be a key. */
+    /** Matches the first certificate in a file, which is the server's own. A key may precede it. */
     private static final Pattern FIRST = Pattern.compile(
             "-----BEGIN (?:X509 )?CERTIFICATE-----([A-Za-z0-9+/=\\s]+)-----END (?:X509 )?CERTIFICATE-----");
 
-    /** Signatures that name no digest: Ed25519, Ed448, ML-DSA and SLH-DSA. */
+    /** Matches the OIDs of signature algorithms without a digest: Ed25519, Ed448, ML-DSA and SLH-DSA. */
     private static final Pattern WITHOUT_DIGEST =
             Pattern.compile("1\\.3\\.101\\.11[23]|2\\.16\\.840\\.1\\.101\\.3\\.4\\.3\\.(1[789]|2[0-9]|3[01])");
 
     private ServerCertificate() {}
 
     /**
-     * Whether passwords by SCRAM let nobody in with this certificate. Channel binding takes the digest that the certificate was signed with (RFC
-     * 5929, 4.1), and where there is none libpq and PostgreSQL end the connection. False for what cannot be read: PostgreSQL says that itself.
+     * Returns true if this certificate makes all SCRAM logins fail. Channel binding uses the digest of the
+     * certificate's signature (RFC 5929, section 4.1), and libpq and PostgreSQL close the connection if there is none.
+     * Returns false for an unreadable file, which PostgreSQL reports itself.
      */
     public static boolean shutsOut(Path file) {
         return read(file)
@@ -55,8 +56,8 @@ public final class ServerCertificate {
     }
 
     /**
-     * A key and a certificate that no authority vouches for, as text for one file. It is enough between nodes: there the password proves who is at
-     * the other end.
+     * Returns the PEM text of a new key and a certificate that no trusted CA has signed. This is sufficient between
+     * nodes, where the password authenticates the peer.
      */
     public static String spare(String cluster, String node) {
         try {
@@ -71,7 +72,7 @@ public final class ServerCertificate {
                     nobody.getPrivate());
             return KeyFile.text(keys.getPrivate()) + KeyFile.text(certificate);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK makes keys on this curve", e);
+            throw new IllegalStateException("could not create a key on an elliptic curve that every JDK supports", e);
         }
     }
 }

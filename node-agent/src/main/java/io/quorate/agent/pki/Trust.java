@@ -9,7 +9,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Judges certificates and invitations for one cluster. Pure. */
+/** Verifies certificates and join tokens for one cluster. This class has no side effects. */
 public final class Trust {
     private static final DateTimeFormatter MINUTE = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm", Locale.ROOT);
 
@@ -21,7 +21,7 @@ public final class Trust {
         this.authority = authority;
     }
 
-    /** Whom it is for, or why it counts for nothing. */
+    /** The identity in a certificate, or the reason why the certificate is rejected. */
     public record Verdict(Optional<Caller> caller, String refusal) {
         private static Verdict no(String refusal) {
             return new Verdict(Optional.empty(), refusal);
@@ -29,29 +29,29 @@ public final class Trust {
     }
 
     /**
-     * Whether a certificate belongs to this cluster. That stays as it is, whatever a clock says: nobody who was let in once is kept out by
-     * a date.
+     * Verifies that a certificate belongs to this cluster. The result does not depend on the clock, so a date never
+     * locks out a peer that was accepted before.
      */
     public Verdict judge(X509Certificate certificate) {
         if (!authority.hasSigned(certificate)) {
-            return Verdict.no("was signed by another authority than this node's (" + authority.fingerprint()
-                    + "): each cluster has one, and all its nodes the same");
+            return Verdict.no("was not signed by this node's certificate authority (" + authority.fingerprint() + "): all nodes of a cluster must use the same certificate authority");
         }
         Optional<Caller> caller = Caller.of(certificate);
         if (caller.isEmpty()) {
-            return Verdict.no("is for nobody: it names neither a node nor a person");
+            return Verdict.no("does not identify a Quorate node or user");
         }
         if (!caller.get().cluster().equals(cluster)) {
-            return Verdict.no("is for cluster " + caller.get().cluster() + ", and this is " + cluster);
+            return Verdict.no("is for cluster " + caller.get().cluster() + ", but this cluster is " + cluster);
         }
         return new Verdict(caller, "");
     }
 
     /**
-     * Whom an invitation lets in; whether he has joined already is for the caller to know.
+     * Verifies a join token and returns the identity that it grants. The caller must check whether that node has
+     * already joined.
      *
-     * @param here this node, whose clock counts
-     * @throws InvitationException if it lets nobody in
+     * @param here the name of this node, whose clock determines the expiry
+     * @throws InvitationException if the token is not valid
      */
     public Caller judge(Invitation invitation, String here, Instant now) throws InvitationException {
         NodeId node = invitation.node();
@@ -60,31 +60,21 @@ public final class Trust {
                 authority
                         .signer()
                         .orElseThrow(() -> new InvitationException(
-                                "whether the invitation for " + node + " is good cannot be told by " + here
-                                        + ", which has no " + Authority.KEY + ": ask a node that has it")));
+                                "the join token for " + node + " cannot be verified by " + here + ", which does not have " + Authority.KEY + ": contact a node that has this file")));
         if (!seal.hasMade(invitation)) {
-            throw new InvitationException("the invitation for " + node
-                    + " was changed since it was made, or made by another" + " cluster: copy the whole line once more");
+            throw new InvitationException("the join token for " + node + " has been altered, or was issued by another cluster: copy the entire command again");
         }
         if (InvitationSeal.hasEnded(invitation, now)) {
             throw new InvitationException(
-                    "the invitation for " + node + " ended with "
-                            + LocalDate.ofEpochDay(invitation.lastDay()) + " (by the clock of " + here + ", "
-                            + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC): 'clusterctl member invite " + node
-                            + "' prints a new one, or 'quorate-agent init', given once more, if the cluster has not been founded");
+                    "the join token for " + node + " expired at the end of " + LocalDate.ofEpochDay(invitation.lastDay()) + " (the clock of " + here + " shows " + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC): print a new token with 'clusterctl member invite " + node + "', or repeat 'quorate-agent init' if the cluster has not been created yet");
         }
         if (InvitationSeal.isFromTheFuture(invitation, now)) {
-            throw new InvitationException("the invitation for " + node + " is good until "
-                    + LocalDate.ofEpochDay(invitation.lastDay()) + ", which is too far ahead by the clock of " + here
-                    + " ("
-                    + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC). One of the cluster's clocks is wrong:"
-                    + " 'clusterctl check' compares them, and 'clusterctl member invite " + node
-                    + "' prints a new invitation");
+            throw new InvitationException("the join token for " + node + " is valid until " + LocalDate.ofEpochDay(invitation.lastDay()) + ", which is too far in the future by the clock of " + here + " (" + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC). The clock of one of the nodes is wrong: 'clusterctl check' compares the clocks, and 'clusterctl member invite " + node + "' prints a new token");
         }
         return new Caller(cluster, Caller.Role.INVITED, node.name());
     }
 
-    /** When a certificate ended; empty while it has not. */
+    /** Returns the expiry time of the certificate if it has expired, and empty otherwise. */
     public static Optional<Instant> ended(X509Certificate certificate, Instant now) {
         Instant end = certificate.getNotAfter().toInstant();
         return now.isAfter(end) ? Optional.of(end) : Optional.empty();

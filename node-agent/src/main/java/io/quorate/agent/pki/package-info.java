@@ -1,4 +1,7 @@
-/** Who is who: the cluster's authority, certificates of nodes and people, and how each is judged. Knows no connections. */
+/**
+ * Manages identities: the cluster's certificate authority, the certificates of nodes and users, and their verification.
+ * This package does not handle connections.
+ */
 @NullMarked
 package io.quorate.agent.pki;
 

@@ -1,29 +1,37 @@
 package io.quorate.agent.postgres;
 
-/** How an operation on the server ended. Failing is an expected outcome; the reason names the operation and the remedy. */
+/**
+ * The result of an operation on the server. A failure is an expected outcome, and its reason names the operation and
+ * the remedy.
+ */
 public sealed interface ActionResult<T> {
 
-    /** It was done. */
+    /** The operation succeeded. */
     record Done<T>(T value) implements ActionResult<T> {}
 
-    /** It was not done, or not to its end; the next look at the server tells what stands. */
+    /** The operation failed or did not complete. The next observation shows the state of the server. */
     record Failed<T>(String reason, Extent extent) implements ActionResult<T> {
-        /** The server cannot use the data that it has: another attempt with it will hardly do better. */
+        /**
+         * Returns true if the server cannot use its data, so that a retry with the same data is unlikely to succeed.
+         */
         public boolean isForData() {
             return extent == Extent.FOR_DATA;
         }
 
-        /** Server and data are what they were: something else was missing. */
+        /**
+         * Returns true if the operation failed before it started, because a precondition was missing. The server and
+         * its data are unchanged.
+         */
         public boolean isBeforeBegin() {
             return extent == Extent.BEFORE_BEGIN;
         }
     }
 
-    /** What a failure says of the server and its data. */
+    /** What a failure implies about the server and its data. */
     enum Extent {
         NOT_KNOWN,
         FOR_DATA,
-        /** Another server, on which the operation depends, failed while it ran. */
+        /** Another server, on which the operation depends, failed during the operation. */
         SOURCE_LOST,
         BEFORE_BEGIN,
         /** The operation was abandoned because commits are waiting for a synchronous standby. */
@@ -34,7 +42,7 @@ public sealed interface ActionResult<T> {
         return new Done<>(value);
     }
 
-    /** Done, with nothing to tell: {@link Void} has no other value than null. */
+    /** Returns a successful result without a value. {@link Void} has no value other than null. */
     @SuppressWarnings("NullAway")
     static ActionResult<Void> done() {
         return new Done<>(null);

@@ -9,21 +9,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The one sentence that says why, out of all that PostgreSQL has logged or an operation has told. Pure. Understands PostgreSQL in English; in
- * another language only what it calls FATAL and PANIC everywhere.
+ * Extracts the one message that explains a failure from the PostgreSQL server log or from an operation's output. It
+ * understands English messages. In other languages it recognizes only FATAL and PANIC, which are not translated.
  */
 public final class Complaint {
     private static final int LONGEST = 300;
 
-    /** The lines of a log, one after another or as {@code ServerLog} puts them on one line. What goes on begins with a tab. */
+    /**
+     * Matches the line separator of a log, either a line break or the separator with which {@code ServerLog} joins
+     * lines. Continuation lines start with a tab.
+     */
     private static final Pattern LINES = Pattern.compile("\\R| \\| ");
 
-    /** After whatever log_line_prefix says: how bad it is, a colon and two blanks. */
+    /** Matches a message after any log_line_prefix: the severity, a colon and two spaces. */
     private static final Pattern MESSAGE = Pattern.compile("(?:^|[^\\p{Lu}])(\\p{Lu}{3,}):  (.+)");
 
     private static final List<String> SEVERE = List.of("FATAL", "PANIC", "ERROR");
 
-    /** Said to those who want to get in, or are sent away: the reason is another one. */
+    /** Messages to clients that are refused or disconnected. They are never the cause of a failure. */
     private static final List<String> TO_CLIENTS = List.of(
             "the database system is ",
             "terminating connection ",
@@ -33,7 +36,7 @@ public final class Complaint {
             "canceling ",
             "connection to client lost");
 
-    /** What a standby's receiver and its recovery say, and no session of a client. */
+    /** Messages that come from a standby's WAL receiver or recovery, and not from client sessions. */
     private static final List<String> OF_STREAMING = List.of(
             "WAL stream",
             "primary server",
@@ -42,32 +45,33 @@ public final class Complaint {
             "of the primary is behind recovery timeline",
             "is not a child of this server's history",
             "terminating walreceiver due to",
-            // Of what it cannot put onto the disk.
+            // These report WAL that the standby cannot write to disk.
             "file \"pg_wal/",
             "could not write to WAL segment",
             "could not write to log segment");
 
-    /** How a postmaster tells that what replays, and ends the recovery, has gone. */
+    /** Matches the postmaster's report that the startup process, which replays WAL and ends recovery, has exited. */
     private static final Pattern END_OF_STARTUP = Pattern.compile("startup process \\(PID ([0-9]+)\\)");
 
-    /** A name with a process in it would make each attempt's reason another one. */
+    /** Matches a temporary file name with a pid, which would make the reason differ on each attempt. */
     private static final Pattern UNFINISHED_FILE = Pattern.compile("xlogtemp\\.[0-9]+");
 
     private Complaint() {}
 
-    /** Why a server does not come up, by its log since its start; empty when nothing in there says it. */
+    /** Returns why a server does not start, based on its log since the start, or empty if the log shows no reason. */
     public static Optional<String> ofStart(String logged) {
         return last(logged, text -> TO_CLIENTS.stream().noneMatch(text::contains));
     }
 
-    /** Why a standby that answers does not stream, by the last part of its log. */
+    /** Returns why a running standby does not stream, based on the end of its log. */
     public static Optional<String> ofStreaming(String logged) {
         return last(logged, text -> OF_STREAMING.stream().anyMatch(text::contains));
     }
 
     /**
-     * Why a server ended by itself when it was promoted, by its log since then; empty when nothing in there says it. Others who are turned
-     * away meanwhile say more than the one process that matters: where its number stands in each line, only its own count.
+     * Returns why a server exited during its promotion, based on its log since then, or empty if the log shows no
+     * reason. Refused clients log more than the startup process does, so if the lines contain pids, only those of the
+     * startup process are used.
      */
     public static Optional<String> ofPromotion(String logged) {
         Matcher end = END_OF_STARTUP.matcher(logged);
@@ -81,7 +85,7 @@ public final class Complaint {
         return last(said, text -> true).or(() -> ofStart(logged));
     }
 
-    /** The reason of a failed operation for people who read one line of it: PostgreSQL's own words, if there are any. */
+    /** Shortens the reason for a failed operation to one line, preferring PostgreSQL's own error message. */
     public static String brief(String reason) {
         return ofStart(reason).map(words -> "PostgreSQL says: " + words).orElseGet(() -> oneLine(reason));
     }
@@ -99,7 +103,7 @@ public final class Complaint {
             if (SEVERE.contains(parts.group(1))) {
                 isOpen = isMeant.test(text);
                 if (isOpen) {
-                    // Which setting is wrong stands one line earlier.
+                    // The preceding line names the invalid parameter.
                     found.add(text.startsWith("configuration file ") && !before.isEmpty() ? before : text);
                 }
             } else if (parts.group(1).equals("DETAIL") && isOpen) {
@@ -113,7 +117,10 @@ public final class Complaint {
                         UNFINISHED_FILE.matcher(found.get(found.size() - 1)).replaceAll("xlogtemp")));
     }
 
-    /** What others have written is shown on terminals: nothing in it may move a cursor. */
+    /**
+     * Converts text to a single, truncated line. Control characters are removed, because text from other programs is
+     * shown on terminals.
+     */
     private static String oneLine(String text) {
         String plain = text.replaceAll("\\p{Cntrl}+", " ").strip();
         return plain.codePointCount(0, plain.length()) <= LONGEST

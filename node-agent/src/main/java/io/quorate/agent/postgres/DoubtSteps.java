@@ -3,23 +3,27 @@ package io.quorate.agent.postgres;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 
-/** What eager failover needs of a node's PostgreSQL, and of the primary's. Failures are values, as in {@link PostgresServer}. */
+/**
+ * The operations on the local server and on the primary that eager failover needs. Failures are returned as values, as
+ * in {@link PostgresServer}.
+ */
 public interface DoubtSteps {
     /**
-     * Whether the primary's postmaster answers in time. It needs no disk, no session and no agent for that. Blocks; any thread, also during an
-     * operation.
+     * Returns true if the primary's postmaster responds in time, which needs no disk, session or agent. This method
+     * blocks, and may be called from any thread, even during an operation.
      */
     boolean answers(Upstream primary, Duration limit);
 
     /**
-     * Promises, durably, to receive nothing of this epoch or an older one until its lease has been renewed more often. The receiver goes on until
-     * {@link PostgresServer#cutReceiver}. A promise that binds for longer stays. An operation.
+     * Durably promises to receive no WAL from this or an older epoch until its lease has been renewed more than the
+     * given number of times. The WAL receiver keeps running until {@link PostgresServer#cutReceiver}. An existing
+     * promise that binds for longer is kept. This method runs as an operation.
      */
     ActionResult<Void> promise(Epoch doubted, long renewals);
 
     /**
-     * Keeps new clients out, and ends the sessions of those that are in; the server goes on. A commit that waited for standbys is visible afterwards,
-     * without their word. An operation.
+     * Refuses new clients and terminates existing sessions, while the server keeps running. A commit that was waiting
+     * for standbys becomes visible without their acknowledgement. This method runs as an operation.
      */
     ActionResult<Void> refuseClients(Duration deadline);
 }

@@ -3,9 +3,9 @@ package io.quorate.agent.postgres;
 import java.nio.file.Path;
 
 /**
- * Where a node's server takes local sessions.
+ * The location of the Unix socket on which a node's server accepts local connections.
  *
- * @param state the directory with all that the agent writes for PostgreSQL
+ * @param state the directory with all files that the agent writes for PostgreSQL
  */
 public record LocalSocket(Path state) {
     public Path directory() {

@@ -19,29 +19,30 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * This node's PostgreSQL. Every start comes up in recovery behind the standing fence, without an upstream and closed to clients.
+ * The PostgreSQL server of this node. It always starts in recovery behind the standing fence, without an upstream, and
+ * refusing clients.
  *
- * <p>Operations block, are called one at a time from the agent's operation thread, and end within the deadline that they are given
- * (a failure says that it passed). For a start, a promotion, a checkpoint and a stop, the deadline limits only the time without progress.
- * {@link #observe} and {@link #endAtOnce} may be called from any thread, also during an operation.
- * No method throws for what can go wrong outside: it returns {@link ActionResult.Failed}.
+ * <p>Operations block, are called one at a time from the agent's operation thread, and finish within the given deadline
+ * or fail with a timeout message. For a start, a promotion, a checkpoint and a stop, the deadline limits only the time
+ * without progress. {@link #observe} and {@link #endAtOnce} may be called from any thread, even during an operation.
+ * External failures are returned as {@link ActionResult.Failed} and never thrown.
  */
 public interface PostgresServer {
     /** Part of the reason for a {@link #checkpoint} that was abandoned so that the synchronous standbys can be changed. */
     String COMMITS_BLOCKED = "commits are waiting for a synchronous standby";
 
     /**
-     * Tells of which database system the cluster's data are: others that stand in their place are left alone. To be called as often as one likes;
-     * any thread.
+     * Specifies which database system belongs to the cluster. Any other data in the data directory is left untouched.
+     * May be called repeatedly, from any thread.
      */
     default void belongTo(ClusterState state) {}
 
-    /** What eager failover needs; empty where there is no server. */
+    /** Returns the operations for eager failover, or empty if this node has no server. */
     default Optional<DoubtSteps> doubtSteps() {
         return Optional.empty();
     }
 
-    /** Returns the steps that spare this node a clone or a rewind; empty where there is no server. */
+    /** Returns the operations that avoid a clone or a rewind, or empty if this node has no server. */
     default Optional<RejoinSteps> rejoinSteps() {
         return Optional.empty();
     }
@@ -52,168 +53,208 @@ public interface PostgresServer {
      */
     ServerObservation observe();
 
-    /** Observes the server like {@link #observe}, but also accepts the late answer to a query that was sent since the last call of that method. */
+    /**
+     * Observes the server like {@link #observe}, but also accepts the late response to a query that was sent since the
+     * last call of that method.
+     */
     default ServerObservation poll() {
         return observe();
     }
 
-    /** Returns whether the server is starting and its recovery has made progress in the last seconds. Never blocks; any thread. */
+    /**
+     * Returns whether the server is starting and its recovery has made progress in the last few seconds. Never blocks,
+     * and may be called from any thread.
+     */
     default boolean isRecoveryAdvancing() {
         return false;
     }
 
-    /** What people should know and nothing has failed of, such as settings that have no effect. Any thread. */
+    /**
+     * Returns problems that operators should know about although no operation has failed, such as parameters that have
+     * no effect. May be called from any thread.
+     */
     List<String> problems();
 
-    /** The same with what is known besides. Any thread. */
+    /** Returns the problems together with the notes and other details. May be called from any thread. */
     default Remarks remarks() {
         return Remarks.of(problems().stream().map(ProblemCode.UNKNOWN::remark).toList());
     }
 
-    /** Runs initdb into an empty place, with checksums, and raises the fence. An interrupted run leaves it UNFINISHED. */
+    /**
+     * Runs initdb with checksums in an empty directory, and raises the fence. An interrupted run leaves the directory
+     * UNFINISHED.
+     */
     ActionResult<Void> initialise(Duration deadline);
 
     /**
-     * Restores the fence, removes a leftover promote file and orphaned placeholders, writes the managed configuration (no upstream,
-     * clients refused), starts, and waits until all local WAL has been replayed, or the replay is delayed. A server that already runs is left
-     * as it is.
+     * Starts the server behind the fence. It restores the fence, removes a leftover promote file and orphaned
+     * placeholders, writes the managed configuration (no upstream, clients refused), starts the server, and waits until
+     * all local WAL has been replayed or replay is delayed. A running server is left unchanged.
      */
     ActionResult<WalPosition> startFenced(Duration deadline);
 
-    /** Puts the standing fence of a server back, running or not. Idempotent; must not run beside a promotion. */
+    /**
+     * Restores the standing fence, whether or not the server is running. This method is idempotent, and must not run
+     * concurrently with a promotion.
+     */
     ActionResult<Void> restoreFence(Duration deadline);
 
     /**
-     * Promises to receive nothing from before this epoch any more, removes the upstream, waits until no receiver runs, and reads the
-     * position: of what is here, replayed or not. The promise and that there is no upstream are durable before the position is told. A promise
-     * never goes backwards: an older epoch leaves it as it is. Idempotent. Clients' sessions that hold the replay up are ended, if need be by
-     * another start of the server.
+     * Stops the WAL receiver and returns the end of the local WAL, replayed or not. It promises to receive no more WAL
+     * from before the given epoch, removes the upstream, and waits until no receiver is running. The promise and the
+     * removal are durable before the position is returned. A promise never moves backwards, so an older epoch leaves it
+     * unchanged. Client sessions that block replay are terminated, if necessary by restarting the server. This method
+     * is idempotent.
      */
     ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline);
 
     /**
-     * Points a running standby at an upstream (by reload), with this node's slot and by the name of the upstream's epoch, and admits
-     * clients (read-only). Fails when the epoch is older than what was promised, and when the promise cannot be read; not where the
-     * server is pointed there in this epoch already: then this epoch is promised in the place of what cannot be read. Idempotent.
+     * Points a running standby at an upstream with a reload, and admits read-only clients. The standby uses this node's
+     * replication slot and an application name with the upstream's epoch. Fails if the epoch is older than the promised
+     * one, or if the promise cannot be read. In the latter case, if the server already follows that upstream in this
+     * epoch, the unreadable promise is replaced with one for this epoch instead. This method is idempotent.
      *
-     * @param upstream holder of the live lease in a log that has caught up: this node has never promised a later epoch
+     * @param upstream the holder of the current lease according to a Raft log that has caught up, so this node has
+     *     never promised a later epoch
      */
     ActionResult<Void> follow(Upstream upstream, Duration deadline);
 
     /**
-     * Promotes onto exactly this timeline: placeholders for missing numbers, the fence lowered, the lease asked once more, promote,
-     * the fence raised, checkpoint. On any failure the fence stands again and the server is stopped if it may have left recovery on
-     * another timeline. Clients stay refused, and the sessions of those that were in have ended: where they do not, the server is started
-     * again before.
+     * Promotes the server onto exactly the given timeline. It writes placeholders for missing timeline numbers, lowers
+     * the fence, checks the lease again, promotes, raises the fence, and runs a checkpoint. After any failure the fence
+     * is restored, and the server is stopped if it may have left recovery on another timeline. Clients stay refused,
+     * and existing sessions are terminated first, if necessary by restarting the server.
      *
-     * <p>Before the fence is lowered the server shows the epoch, and its commits wait for the set, as after {@link #applySync}.
+     * <p>Before the fence is lowered, the server shows the epoch and its commits wait for the set, as after
+     * {@link #applySync}.
      *
-     * @param epoch of the lease under which it is promoted
-     * @param isLeaseSafe asked immediately before the call; false ends the attempt
-     * @param deadline for the promotion itself: WAL that is still to be replayed before it has as long as that moves on
+     * @param epoch the epoch of the lease under which the server is promoted
+     * @param isLeaseSafe checked immediately before the promotion; false aborts the attempt
+     * @param deadline the limit for the promotion itself; replay of the remaining WAL may take as long as it makes
+     *     progress
      */
     ActionResult<Promoted> promote(
             Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration deadline);
 
     /**
-     * Makes the commits of this epoch's primary wait for the set, and proves that they do: standbys that were connected are made to
-     * connect again (0.1 s), and a first wait after none costs a checkpoint. What this object has proven of the running server is not
-     * done again. Fails on a server in recovery or of another epoch; after a failure an older set, or this one, or in part both are in
-     * force. Every other server blocks: {@link #startFenced}, {@link #cutReceiver} and {@link #follow} see to it.
+     * Makes the commits of this epoch's primary wait for the given set, and verifies that they do. Connected standbys
+     * are forced to reconnect (0.1 s), and changing from no synchronous standbys to some costs a checkpoint. Steps that
+     * this object has already verified for the running server are skipped.
      *
-     * @return an end of the WAL read after the proof: whatever was acknowledged under an older set lies before it
+     * <p>Fails on a server that is in recovery or belongs to another epoch. After a failure, an older set, this set, or
+     * a mixture of both may be in effect. Any server other than this primary blocks commits, which
+     * {@link #startFenced}, {@link #cutReceiver} and {@link #follow} ensure.
+     *
+     * @return a WAL position read after the verification; every commit that was acknowledged under an older set
+     *     precedes it
      */
     ActionResult<Lsn> applySync(Epoch epoch, SyncSet set, Duration deadline);
 
-    /** After a promotion: roles, database and rights that the cluster needs, if they are missing (first primary, adopted data). */
+    /**
+     * Creates any missing roles, database and privileges that the cluster needs. This is called after the promotion of
+     * the first primary, also with adopted data.
+     */
     ActionResult<Void> prepareForClients(Duration deadline);
 
-    /** Lets clients in (pg_hba, reload). Idempotent. */
+    /** Makes the server accept client connections, by changing pg_hba.conf and reloading. This method is idempotent. */
     ActionResult<Void> admitClients(Duration deadline);
 
-    /** Makes sure that exactly these standbys have a physical slot here; drops Quorate's other physical slots. */
+    /**
+     * Ensures that exactly these standbys have a physical replication slot on this server, and drops Quorate's other
+     * physical slots.
+     */
     ActionResult<Void> keepSlots(Set<NodeId> standbys, Duration deadline);
 
     /**
-     * Has the server read its configuration again, the user's files included. A line of the user's that cannot be read fails it: the old ones
-     * stay in force then.
+     * Reloads the server configuration, including the user's files. Fails if one of the user's lines is invalid, in
+     * which case the old ones stay in effect.
      *
-     * @return what waits for a restart
+     * @return the parameters that are pending a restart
      */
     ActionResult<List<PendingRestart>> reload(Duration deadline);
 
     /**
-     * Before a stop that somebody has asked for: writes out dirty pages, so that it is short. Fails where the server would not start again,
-     * as without a library that its settings name.
+     * Runs a checkpoint before a requested stop, so that the shutdown is short. Fails if the server would not start
+     * again, for example because a configured library is missing.
      */
     ActionResult<Void> checkpoint(Duration deadline);
 
-    /** Does the same, but also fails as soon as {@code mayContinue} returns false. */
+    /** Runs a checkpoint, and fails as soon as {@code mayContinue} returns false. */
     default ActionResult<Void> checkpoint(Duration deadline, BooleanSupplier mayContinue) {
         return checkpoint(deadline);
     }
 
     /**
-     * Sessions for whose end a stop would wait in vain, as far as that shows while the server runs: each in a call that PostgreSQL cannot
-     * interrupt. For people; empty when there are none.
+     * Describes, for the operator, the sessions that would block a shutdown because they are in a call that PostgreSQL
+     * cannot interrupt, as far as that is visible while the server runs. The list is empty if there are none.
      */
     ActionResult<List<String>> unendingSessions(Duration deadline);
 
     /**
-     * As {@link #stopFast}, and returns as soon as the data are shut down: what archives them, and standbys that do not answer, may keep
-     * PostgreSQL for longer, and nothing can write any more. {@link #stopFast} ends that.
+     * Stops the server like {@link #stopFast}, but returns as soon as the shutdown checkpoint is written. The archiver
+     * and unresponsive standbys may keep PostgreSQL running for longer, but nothing can write any more. A later
+     * {@link #stopFast} stops the remaining processes.
      *
-     * @return where the WAL ends; a failure names who has not left, and the server is on its way down
+     * @return the end of the WAL; a failure names the processes that have not exited, and the server is then still
+     *     shutting down
      */
     ActionResult<WalPosition> shutDown(Duration deadline);
 
-    /** Does the same, but also gives up as soon as {@code mayContinue} returns false. */
+    /** Shuts the server down, and gives up as soon as {@code mayContinue} returns false. */
     default ActionResult<WalPosition> shutDown(Duration deadline, BooleanSupplier mayContinue) {
         return shutDown(deadline);
     }
 
     /**
-     * Fast stop; standbys that stream receive the shutdown record. Returns where the WAL ends. A server that does not stop is ended, and it
-     * fails.
+     * Performs a fast shutdown and returns the end of the WAL. Streaming standbys receive the shutdown record. If the
+     * server does not stop, it is killed and the operation fails.
      */
     ActionResult<WalPosition> stopFast(Duration deadline);
 
-    /** Does the same, but also gives up as soon as {@code mayContinue} returns false. */
+    /** Performs a fast shutdown, and gives up as soon as {@code mayContinue} returns false. */
     default ActionResult<WalPosition> stopFast(Duration deadline, BooleanSupplier mayContinue) {
         return stopFast(deadline);
     }
 
     /**
-     * Whether the upstream's WAL goes on where that of this standby ends, and why it does not stream. Asks as the standby's receiver does, and
-     * changes nothing. That the upstream cannot be asked is an answer, too.
+     * Determines whether the upstream's WAL continues where this standby's ends, and why the standby does not stream.
+     * It connects like the WAL receiver and changes nothing. An unreachable upstream is also a valid result.
      */
     ActionResult<UpstreamAnswer> askUpstream(Upstream upstream, Duration deadline);
 
     /**
-     * Clones into a fresh directory; what stood there is moved aside when the copy is whole, and never deleted. Does not start it. A clone that
-     * cannot begin leaves the server running; one that fails later leaves the data as they were, to be started again.
+     * Clones the upstream into a new directory, without starting the server. The previous data directory is renamed
+     * once the copy is complete, and is never deleted. A clone that cannot start leaves the server running. One that
+     * fails later leaves the previous data intact, so that it can be started again.
      *
      * @param deadline how long the clone may go without progress
-     * @param begins is called when nothing speaks against it any more, before the server is stopped
+     * @param begins called when nothing prevents the clone any more, before the server is stopped
      */
     ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline, Runnable begins);
 
-    /** The same for who needs not know when it begins. */
+    /** Clones the upstream, without a callback for the start of the clone. */
     default ActionResult<Void> cloneFrom(Upstream upstream, Duration deadline) {
         return cloneFrom(upstream, deadline, () -> {});
     }
 
     /**
-     * Makes a diverged directory a fit standby of the upstream: fenced start and full local replay if it was not shut down cleanly,
-     * fast stop, pg_rewind, managed settings restored, and started with that upstream until it is consistent, also where there was
-     * nothing to take back. One that cannot begin leaves the server running. A failure after the rewind has begun leaves UNFINISHED. Fails
-     * where {@link #follow} would for the promise. {@link RejoinSteps#resumeRewind} continues an unfinished rewind, unless the failure is
+     * Turns a diverged data directory into a valid standby of the upstream. If it was not shut down cleanly, it is
+     * first started behind the fence and replays all local WAL. Then follow a fast shutdown, pg_rewind, the restoration
+     * of the managed settings, and a start with that upstream until the server is consistent, even if there was nothing
+     * to rewind.
+     *
+     * <p>A rewind that cannot start leaves the server running. A failure after it has started leaves the directory
+     * UNFINISHED. The rewind also fails if the promise would make {@link #follow} fail.
+     * {@link RejoinSteps#resumeRewind} continues an unfinished rewind, unless the failure is
      * {@link ActionResult.Extent#FOR_DATA}.
      *
      * @param deadline how long any step may go without progress
      */
     ActionResult<Void> rewindTo(Upstream upstream, Duration deadline);
 
-    /** Ends every process of this data directory at once and restores the fence; true when none is left. Data of others are left alone. */
+    /**
+     * Immediately kills every process of this data directory and restores the fence. Returns true if no process is
+     * left. Data that does not belong to the cluster is left untouched.
+     */
     boolean endAtOnce(Duration deadline);
 }

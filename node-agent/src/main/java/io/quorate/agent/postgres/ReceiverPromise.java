@@ -4,11 +4,11 @@ import io.quorate.consensus.model.Epoch;
 import java.util.Optional;
 
 /**
- * From whom a node receives nothing any more.
+ * A node's promise not to receive WAL from the primaries of earlier epochs.
  *
- * @param epoch nothing comes from before it
- * @param renewals of a promise in a doubt: the epoch before may send again once its lease has been renewed more often. No grant can rest on the
- *     promise then. Empty: never
+ * @param epoch the node receives no WAL from any epoch before this one
+ * @param renewals present for a promise during a suspicion: the preceding epoch may send again once its lease has more
+ *     renewals than this, because no grant can rely on the promise then. Empty if the promise is permanent
  */
 public record ReceiverPromise(Epoch epoch, Optional<Long> renewals) {
     public static ReceiverPromise forGood(Epoch epoch) {
@@ -25,7 +25,7 @@ public record ReceiverPromise(Epoch epoch, Optional<Long> renewals) {
         return upstream.epoch().compareTo(epoch) >= 0 || isOver;
     }
 
-    /** It forbids all that the other does, and more. */
+    /** Returns true if this promise is strictly stronger than the other one. */
     public boolean isBeyond(ReceiverPromise other) {
         int byEpoch = epoch.compareTo(other.epoch);
         return byEpoch > 0 || (byEpoch == 0 && renewals.orElse(Long.MAX_VALUE) > other.renewals.orElse(Long.MAX_VALUE));
@@ -34,7 +34,7 @@ public record ReceiverPromise(Epoch epoch, Optional<Long> renewals) {
     @Override
     public String toString() {
         return epoch
-                + renewals.map(count -> ", until the lease before has more than " + count + " renewals")
+                + renewals.map(count -> ", until the previous epoch's lease has more than " + count + " renewals")
                         .orElse("");
     }
 }

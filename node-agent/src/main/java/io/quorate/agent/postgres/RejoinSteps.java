@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** Provides the steps that spare a node a clone or a rewind. The rules of {@link PostgresServer} apply to the operations. */
+/**
+ * Provides the operations that let a node avoid a clone or a rewind. The rules of {@link PostgresServer} apply to them.
+ */
 public interface RejoinSteps {
 
     /**

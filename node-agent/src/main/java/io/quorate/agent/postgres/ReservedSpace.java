@@ -3,8 +3,9 @@ package io.quorate.agent.postgres;
 import java.nio.file.Path;
 
 /**
- * Room that has to stay free: an agent that finds less for its log leaves, and its server with it.
+ * Disk space that must stay free. An agent that has less than this for its Raft log exits, and its server stops with
+ * it.
  *
- * @param directory somewhere on the volume
+ * @param directory any directory on the volume
  */
 public record ReservedSpace(Path directory, long bytes) {}

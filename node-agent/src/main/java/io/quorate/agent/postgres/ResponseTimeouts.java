@@ -3,10 +3,10 @@ package io.quorate.agent.postgres;
 import java.time.Duration;
 
 /**
- * Says how long the agent waits for a server that does not answer or does not flush its WAL.
+ * Specifies how long the agent waits for a server that does not respond or does not flush its WAL.
  *
  * @param unresponsive how long the server may show no progress ({@code postgres.unresponsive_timeout})
- * @param overload how long the server may make progress without answering ({@code postgres.overload_timeout})
+ * @param overload how long the server may make progress without responding ({@code postgres.overload_timeout})
  */
 public record ResponseTimeouts(Duration unresponsive, Duration overload) {
     /** The control loop kills a server this long after it was first reported as unresponsive. */

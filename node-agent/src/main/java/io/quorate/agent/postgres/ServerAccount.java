@@ -4,12 +4,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * As whom PostgreSQL runs. The agent and PostgreSQL are meant to run as the same user of the operating system, and nothing needs
- * to be set; tests that run as root (which PostgreSQL refuses) start it as another user.
+ * The operating system account under which PostgreSQL runs. Normally this is the agent's own user, and nothing needs to
+ * be set. Tests that run as root, which PostgreSQL refuses, start it as another user.
  *
- * @param commandPrefix what stands before every program of PostgreSQL that is started, such as {@code setpriv --reuid=postgres}
- * @param osUsers users of the operating system that may be the database's superuser over the private socket
- * @param workloadPrefix precedes the server and every program that causes load, so that they do not share the agent's protection from load
+ * @param commandPrefix the prefix for every PostgreSQL program that is started, such as
+ *     {@code setpriv --reuid=postgres}
+ * @param osUsers the operating system users that may connect as the database superuser over the private socket
+ * @param workloadPrefix precedes the server and every program that causes load, so that they do not share the agent's
+ *     protection from load
  */
 public record ServerAccount(List<String> commandPrefix, List<String> osUsers, List<String> workloadPrefix) {
     public ServerAccount {
@@ -23,7 +25,7 @@ public record ServerAccount(List<String> commandPrefix, List<String> osUsers, Li
         this(commandPrefix, osUsers, List.of());
     }
 
-    /** Returns the same account with a {@link #workloadPrefix}. */
+    /** Returns a copy with the given {@link #workloadPrefix}. */
     public ServerAccount withWorkloadPrefix(List<String> prefix) {
         return new ServerAccount(commandPrefix, osUsers, prefix);
     }
@@ -33,7 +35,7 @@ public record ServerAccount(List<String> commandPrefix, List<String> osUsers, Li
         return Stream.concat(workloadPrefix.stream(), commandPrefix.stream()).toList();
     }
 
-    /** PostgreSQL runs as the user that the agent runs as. */
+    /** Returns the account that runs PostgreSQL as the agent's own user. */
     public static ServerAccount ofAgent() {
         return new ServerAccount(List.of(), List.of(System.getProperty("user.name")));
     }

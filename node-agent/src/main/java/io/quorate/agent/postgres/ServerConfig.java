@@ -5,23 +5,27 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What the adapter must know of this node's PostgreSQL.
+ * The configuration that the PostgreSQL adapter needs for this node's server.
  *
- * @param binaries directory of postgres, pg_ctl, initdb and the others
+ * @param binaries the directory with postgres, pg_ctl, initdb and the other programs
  * @param data the data directory
- * @param state directory for the managed configuration and the private socket, outside the data directory, mode 0700
- * @param host address that the server listens on, besides the local socket
- * @param userConfig the user's own settings, included before the agent's; created from the data directory's when missing
- * @param userHba the user's own pg_hba lines, included after the agent's; created with scram for all hosts when missing
- * @param superuser database superuser that the agent works as, over the local socket
- * @param secrets directory of the password files {@code replication.password} and {@code application.password}
- * @param applicationRole role that is made for applications, owner of {@code applicationDatabase}
- * @param divergentWalQuota bytes that the copies of discarded WAL may take
- * @param reserved what a clone or a rewind leaves free
- * @param certificate file with this node's key and certificate, by which clients are offered TLS unless its users have one of their own; empty
- *     for an agent without TLS
- * @param timeouts how long the server may be late
- * @param roleHook the program that the agent calls when the role of the node changes; the check before an upgrade reads it
+ * @param state the directory for the managed configuration and the private socket; outside the data directory, with
+ *     mode 0700
+ * @param host the address on which the server listens, in addition to the local socket
+ * @param userConfig the user's parameter file, which is included before the agent's; if missing, it is created from the
+ *     one in the data directory
+ * @param userHba the user's pg_hba.conf rules, which are included after the agent's; if missing, it is created with
+ *     SCRAM for all hosts
+ * @param superuser the database superuser as which the agent connects over the local socket
+ * @param secrets the directory with the password files {@code replication.password} and {@code application.password}
+ * @param applicationRole the role that is created for applications, which owns {@code applicationDatabase}
+ * @param divergentWalQuota the maximum size in bytes of the copies of discarded WAL
+ * @param reserved the disk space that a clone or a rewind must leave free
+ * @param certificate the file with this node's key and certificate, used for client TLS unless the user configures
+ *     another; empty for an agent without TLS
+ * @param timeouts how long the server may take to respond
+ * @param roleHook the program that the agent calls when the role of the node changes; the check before an upgrade reads
+ *     it
  */
 public record ServerConfig(
         String cluster,
@@ -81,7 +85,7 @@ public record ServerConfig(
                 Optional.empty());
     }
 
-    /** Where the agent reaches its own server by TCP, as the other nodes do. */
+    /** Returns the host at which the agent reaches its own server over TCP, as the other nodes do. */
     public String ownHost() {
         if (host.equals("0.0.0.0")) {
             return "127.0.0.1";

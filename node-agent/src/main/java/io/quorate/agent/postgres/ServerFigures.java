@@ -4,16 +4,18 @@ import io.quorate.common.LegacyText;
 import java.util.List;
 import java.util.Optional;
 
-/** What people watch of a server, and nothing is decided by. */
+/** Monitoring data of a server. No decision depends on it. */
 public record ServerFigures(List<Slot> slots, Archiver archiver, Configuration configuration) {
     public ServerFigures {
         slots = List.copyOf(slots);
     }
 
     /**
-     * @param version of the settings that are the same on all nodes, the one that is in force; 0 for none
-     * @param refusal why the server goes on with earlier ones than the cluster has recorded; empty when it does not
-     * @param pending what takes effect at the next start
+     * The state of the server's configuration.
+     *
+     * @param version the version of the cluster-wide parameters that is in effect, or 0 for none
+     * @param refusal why the server still uses an earlier version than the cluster has recorded; empty if it does not
+     * @param pending the parameters that take effect at the next start
      */
     public record Configuration(long version, Optional<String> refusal, List<PendingRestart> pending) {
         public Configuration {
@@ -22,9 +24,10 @@ public record ServerFigures(List<Slot> slots, Archiver archiver, Configuration c
     }
 
     /**
-     * A parameter whose value in the files is not the one that the server runs with.
+     * A parameter whose configured value differs from the one that the running server uses.
      *
-     * @param isPrimaryFirst a standby must not have less than its primary: the primary takes this in place, the standbys after it
+     * @param isPrimaryFirst whether the primary must be restarted in place before the standbys, because a standby must
+     *     not have a lower value than its primary
      */
     public record PendingRestart(String parameter, String running, String configured, boolean isPrimaryFirst) {
         public PendingRestart afterPrimary() {
@@ -34,22 +37,24 @@ public record ServerFigures(List<Slot> slots, Archiver archiver, Configuration c
         @Override
         public String toString() {
             return LegacyText.pendingRestart(parameter, running, configured)
-                    + (isPrimaryFirst ? ", the primary's first and in place" : "");
+                    + (isPrimaryFirst ? ", which must be done on the primary first and in place" : "");
         }
     }
 
     /**
-     * Of anybody's.
+     * A replication slot, whether or not Quorate created it.
      *
-     * @param retainedBytes WAL that is kept for it; empty when it needs none
-     * @param isLost WAL that it needs is gone
+     * @param retainedBytes the size of the WAL that the slot retains; empty if it needs none
+     * @param isLost whether WAL that the slot needs has been removed
      */
     public record Slot(String name, boolean isActive, Optional<Long> retainedBytes, boolean isLost) {}
 
     /**
-     * @param isEnabled it has to archive what this server writes or receives
-     * @param ready segments that wait for it
-     * @param isFailing its last attempt failed, that with {@code lastFailed}
+     * The state of the WAL archiver.
+     *
+     * @param isEnabled whether it must archive the WAL that this server writes or receives
+     * @param ready the number of segments that are waiting to be archived
+     * @param isFailing whether its last attempt failed, which was for the file {@code lastFailed}
      */
     public record Archiver(boolean isEnabled, long ready, boolean isFailing, String lastFailed) {}
 }

@@ -12,10 +12,12 @@ import java.util.Optional;
 /**
  * A node to stream from, clone from or rewind against. The host is a name or an address without brackets.
  *
- * @param epoch in which the node is primary; who streams from it says so by its name
- * @param takesTls its agent has made sure that its server does: whoever connects demands it, and that the server proves itself. Else TLS is
- *     only asked for, because an older agent, or one without certificates, may be there
- * @param renewals of its lease, as this node's own log has them; 0 without eager failover. See {@link ReceiverPromise}
+ * @param epoch the epoch in which the node is the primary; a standby includes it in its application name
+ * @param takesTls whether its agent has verified that its server accepts TLS. Connections then require TLS and
+ *     authenticate the server. Otherwise TLS is only preferred, because the node may have an older agent or no
+ *     certificates
+ * @param renewals the renewal count of its lease in this node's Raft log; 0 without eager failover. See
+ *     {@link ReceiverPromise}
  */
 public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean takesTls, long renewals) {
     public Upstream(NodeId node, String host, int port, Epoch epoch, boolean takesTls) {
@@ -27,10 +29,10 @@ public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean 
     }
 
     /**
-     * The recorded primary.
+     * Returns the recorded primary as an upstream.
      *
-     * @param others what the other agents have reported: TLS is demanded of who is known to take it
-     * @throws java.util.NoSuchElementException when none is recorded, or it is no member any more
+     * @param others the statuses of the other nodes; TLS is required if the primary reports that it accepts TLS
+     * @throws java.util.NoSuchElementException if no primary is recorded, or it is no longer a member
      */
     public static Upstream of(ClusterState state, Map<NodeId, SeenStatus> others) {
         Promotion primary = state.primary().orElseThrow();
@@ -49,7 +51,7 @@ public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean 
                 state.settings().eagerFailover() ? state.lease().orElseThrow().renewals() : 0);
     }
 
-    /** The same, of which that is known or not. */
+    /** Returns a copy that specifies whether the upstream is known to accept TLS. */
     public Upstream takingTls(boolean isSo) {
         return new Upstream(node, host, port, epoch, isSo, renewals);
     }

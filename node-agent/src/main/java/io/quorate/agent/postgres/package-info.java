@@ -1,10 +1,11 @@
 /**
- * The port to this node's PostgreSQL, {@link io.quorate.agent.postgres.PostgresServer}, and its values. The packages below are the
- * adapter. Each may name those before it, and the others of the agent only this one and the entries of {@code local}: {@code access}, {@code entry},
- * {@code config}, {@code upkeep}, {@code slots}, {@code lifecycle}, {@code rejoin}, {@code local}.
+ * The interface to this node's PostgreSQL server, {@link io.quorate.agent.postgres.PostgresServer}, and its value
+ * types. The subpackages are the adapter that implements it. Each may use those before it in this list: {@code access},
+ * {@code entry}, {@code config}, {@code upkeep}, {@code slots}, {@code lifecycle}, {@code rejoin}, {@code local}. The
+ * rest of the agent may use only this package and the entry points of {@code local}.
  *
- * <p>No policy: what is to be done, and whether it may be, is decided elsewhere. The one check that stands here is the lease,
- * asked again right before a promotion.
+ * <p>These packages contain no policy: what to do, and whether it is allowed, is decided elsewhere. The only exception
+ * is that the lease is checked again immediately before a promotion.
  */
 @NullMarked
 package io.quorate.agent.postgres;

@@ -22,10 +22,15 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks after the WAL archive on a thread of its own, {@code archive}: the user's command may take its time. */
+/**
+ * Reconciles the WAL archive. Runs on its own thread, {@code archive}, because the user's archive command may be slow.
+ */
 public final class ArchiveKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveKeeper.class);
-    /** Files are checked this often, and so is the server while a new primary has inherited files pending. */
+    /**
+     * The interval at which files are checked. The server is checked equally often while a new primary has inherited
+     * files to archive.
+     */
     private static final Duration INTERVAL = Duration.ofMillis(250);
 
     /** For this long after a promotion, the server is checked at every interval if there is work. */
@@ -36,10 +41,16 @@ public final class ArchiveKeeper implements AutoCloseable {
 
     private static final Duration QUIET = Duration.ofSeconds(10);
 
-    /** The previous primary gives its archiver 5 s after the shutdown, and then reports its mark. */
+    /**
+     * How long to wait for the previous primary's archive position. It gives its archiver 5 s after the shutdown, and
+     * then reports the position.
+     */
     private static final Duration FORMER_PRIMARY_STOPS = Duration.ofSeconds(7);
 
-    /** Once the previous primary is a standby, its mark is final and arrives with one of its next reports. */
+    /**
+     * How long to wait once the previous primary is a standby. Its archive position is then final, and arrives with one
+     * of its next status reports.
+     */
     private static final Duration FORMER_PRIMARY_REPORTS = Duration.ofSeconds(3);
 
     private static final Duration LIMIT = Duration.ofSeconds(5);
@@ -63,7 +74,11 @@ public final class ArchiveKeeper implements AutoCloseable {
         this.serverArchive = archive;
     }
 
-    /** @param archive empty on a witness */
+    /**
+     * Starts the reconciler.
+     *
+     * @param archive the server's WAL archive; empty on a witness
+     */
     public static ArchiveKeeper start(
             NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerArchive> archive) {
         ArchiveKeeper keeper = new ArchiveKeeper(self, log, board, journal, archive);
@@ -94,7 +109,10 @@ public final class ArchiveKeeper implements AutoCloseable {
         return true;
     }
 
-    /** Until a new primary has archived what it inherited, it reports an old mark. That must not replace the later one of the previous primary. */
+    /**
+     * Adopts the archive position that the primary reports. A new primary reports an old position until it has archived
+     * the WAL that it inherited, and that must not replace the later position of the previous primary.
+     */
     private void follow(Promotion primary, ServerArchive archive) throws IOException {
         archive.standBy();
         Optional<WalPosition> whole = board.last(primary.holder())
@@ -106,7 +124,10 @@ public final class ArchiveKeeper implements AutoCloseable {
         }
     }
 
-    /** A new primary does not wait: until it has handed over, a restore to the latest state lacks rows, and nothing tells. */
+    /**
+     * Returns true if the server should be checked now. A new primary is checked immediately, because until it has
+     * archived its inherited WAL, a restore to the latest state would silently lack rows.
+     */
     private boolean isDue(ClusterState state, ServerArchive archive) throws IOException {
         if (!lookedAt.equals(state.primary())) {
             lookedAt = state.primary();
@@ -144,7 +165,7 @@ public final class ArchiveKeeper implements AutoCloseable {
     }
 
     private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("the WAL archive cannot be looked after");
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not reconcile the WAL archive");
     }
 
     @Override

@@ -11,8 +11,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Brings to the disk what a server wrote while it did not wait for that: to have {@code fsync} on again is not enough (manual, section
- * 20.5.1). Until the next checkpoint a page that was written in part could not be mended either. Used by one thread.
+ * Flushes to disk what a server wrote while {@code fsync} was off, because turning it on again is not enough
+ * (PostgreSQL manual, section 20.5.1). It also runs a checkpoint, before which a torn page could not be repaired. Only
+ * one thread may use an instance.
  */
 final class LateSync {
     private static final Duration IN_FORCE = Duration.ofSeconds(2);
@@ -27,13 +28,16 @@ final class LateSync {
         this.on = on;
     }
 
-    /** Before anything is put right. */
+    /** Records whether fsync or full_page_writes is off. Must be called before the settings are repaired. */
     void look(ServerSession session) throws SQLException {
         isDue |= !isOn("fsync", session);
         isCheckpointDue |= !isOn("full_page_writes", session);
     }
 
-    /** Afterwards. What is not in force yet is done after the next look. */
+    /**
+     * Flushes the data after the settings have been repaired. If they are not in effect yet, the work is left for the
+     * next check.
+     */
     void run(ServerSession session, boolean isPrimary) throws SQLException, IOException, InterruptedException {
         if (!isDue && !isCheckpointDue) {
             return;
@@ -64,7 +68,7 @@ final class LateSync {
                             Deadline.afterIdleProgram(LONGEST));
         } catch (OperationFailed e) {
             throw new IOException(
-                    "what was written with fsync=off is not known to be on the disk: " + e.getMessage(), e);
+                    "could not sync the data that was written with fsync=off: " + e.getMessage(), e);
         }
     }
 

@@ -17,15 +17,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after what the cluster relies on in this node's PostgreSQL, whoever changes it, on a thread of its own, {@code upkeep}: every 5 s,
- * and soon after this node has become primary, because the standbys come to it then.
+ * Repairs what the cluster relies on in this node's PostgreSQL, such as roles and privileges, regardless of who changed
+ * it. Runs on its own thread, {@code upkeep}, every 5 s, and also shortly after this node is promoted, because the
+ * standbys connect to it then.
  */
 public final class ServerKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerKeeper.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
-    /** As a rule clients are in by then. Where standbys cannot come without a repair, they are waited for much longer. */
+    /**
+     * The delay of the check after a promotion. Clients are normally connected by then. If the standbys cannot connect
+     * without a repair, the primary waits for them much longer than this.
+     */
     private static final Duration AFTER_PROMOTION = Duration.ofMillis(300);
 
     private final NodeId self;
@@ -42,7 +46,11 @@ public final class ServerKeeper implements AutoCloseable {
         this.upkeep = upkeep;
     }
 
-    /** @param upkeep empty on a witness */
+    /**
+     * Starts the reconciler.
+     *
+     * @param upkeep performs the repairs; empty on a witness
+     */
     public static ServerKeeper start(NodeId self, ClusterLog log, Journal journal, Optional<ServerUpkeep> upkeep) {
         ServerKeeper keeper = new ServerKeeper(self, log, journal, upkeep);
         if (upkeep.isPresent()) {
@@ -61,7 +69,7 @@ public final class ServerKeeper implements AutoCloseable {
         }
     }
 
-    /** This node's, if it is primary. */
+    /** Returns the current promotion if this node is the primary. */
     private Optional<Promotion> promotion(ClusterState state) {
         return state.primary().filter(promotion -> promotion.holder().equals(self));
     }
@@ -79,7 +87,7 @@ public final class ServerKeeper implements AutoCloseable {
     }
 
     private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("PostgreSQL cannot be looked after");
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not check and repair the PostgreSQL server");
     }
 
     @Override

@@ -30,8 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts right what the cluster relies on in this node's server and somebody has changed, beside all operations. What cannot be put right is
- * told as a problem. Used by one thread.
+ * Repairs the roles and settings that the cluster relies on when they have been changed on this node's server. It runs
+ * concurrently with all operations. Anything that cannot be repaired is reported as a problem. Only one thread may use
+ * an instance.
  */
 public final class ServerUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(ServerUpkeep.class);
@@ -62,12 +63,13 @@ public final class ServerUpkeep {
     }
 
     /**
-     * Cheap when nothing has changed. Blocks; for minutes only after writes that did not wait for the disk. Does nothing to a server that
-     * lets no session begin.
+     * Runs one repair pass, which is cheap when nothing has changed. It blocks, for minutes only after writes with
+     * fsync off. Does nothing if no session can be opened.
      *
-     * @param isPromoted the log says that this node is primary: roles are written here, and reach the others by WAL
-     * @return what was put right, as sentences
-     * @throws IOException when it cannot be looked after now; to be tried again
+     * @param isPromoted true if the Raft log records this node as primary; roles are then repaired here, and reach the
+     *     other nodes through WAL
+     * @return messages that describe what was repaired
+     * @throws IOException if the pass cannot run now; the caller should retry
      */
     public List<String> look(boolean isPromoted, Duration limit) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(limit);
@@ -75,7 +77,7 @@ public final class ServerUpkeep {
         try (ServerSession session = on.sessions().open(deadline)) {
             return look(session, isPromoted, deadline);
         } catch (SQLException refused) {
-            // Whoever looks at the server tells that.
+            // The server observer reports the connection failure.
             return List.of();
         }
     }
@@ -93,17 +95,20 @@ public final class ServerUpkeep {
         }
     }
 
-    /** Creates the health checks of this server, for a thread of their own. */
+    /** Creates the health checks of this server, to be run on their own thread. */
     public ServerHealth health() {
         return new ServerHealth(on, System::nanoTime);
     }
 
-    /** The WAL archive that this server feeds, for a thread of its own. */
+    /** Returns the component for this server's WAL archive, to be used on its own thread. */
     public ServerArchive archive() {
         return archive;
     }
 
-    /** Whether the other nodes get into this node's server by TLS; empty while that is not known. Callable from any thread. */
+    /**
+     * Returns whether this node's server accepts TLS connections from the other nodes, or empty while that is unknown.
+     * May be called from any thread.
+     */
     public Optional<Boolean> takesTls() {
         return on.takenTls().isSo();
     }
@@ -112,7 +117,7 @@ public final class ServerUpkeep {
         try {
             on.sessions().keepReserve(deadline, ServerUpkeep::rehearse);
         } catch (SQLException e) {
-            LOG.atDebug().setCause(e).log("the session in reserve stays as it is");
+            LOG.atDebug().setCause(e).log("could not renew the spare session; keeping the current one");
         }
     }
 
@@ -139,7 +144,7 @@ public final class ServerUpkeep {
             tls.look(session, deadline);
             return done;
         } catch (SQLException | OperationFailed e) {
-            throw new IOException("what the cluster relies on cannot be looked after: " + e.getMessage(), e);
+            throw new IOException("could not reconcile the roles and settings that the cluster relies on: " + e.getMessage(), e);
         }
     }
 
@@ -164,7 +169,7 @@ public final class ServerUpkeep {
     }
 
     private String tell(String repaired) {
-        return log("put right what the nodes need: " + repaired);
+        return log("repaired a role or privilege that the cluster needs: " + repaired);
     }
 
     private String log(String what) {

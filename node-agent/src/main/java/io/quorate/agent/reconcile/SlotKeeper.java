@@ -16,7 +16,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks after the slots that outlive their primary on a thread of its own, {@code slots}: PostgreSQL may take a minute to make or to move one. */
+/**
+ * Reconciles the permanent replication slots. Runs on its own thread, {@code slots}, because PostgreSQL can take a
+ * minute to create or advance a slot.
+ */
 public final class SlotKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SlotKeeper.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
@@ -38,7 +41,11 @@ public final class SlotKeeper implements AutoCloseable {
         this.settings = settings;
     }
 
-    /** @param settings empty on a witness */
+    /**
+     * Starts the reconciler.
+     *
+     * @param settings the server's settings; empty on a witness
+     */
     public static SlotKeeper start(
             NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<NodeSettings> settings) {
         SlotKeeper keeper = new SlotKeeper(self, log, board, journal, settings);
@@ -68,7 +75,7 @@ public final class SlotKeeper implements AutoCloseable {
     }
 
     private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("replication slots cannot be looked after");
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not synchronize replication slots");
     }
 
     @Override

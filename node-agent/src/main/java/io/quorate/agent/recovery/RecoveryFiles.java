@@ -10,9 +10,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Two files in the state directory: {@code recovery-order}, the order that this node has taken, and {@code left-behind-by}, the
- * number of a recovery that this node has met and was given no order of. Durable when written; one that cannot be understood is an
- * IOException, never "not there".
+ * Reads and writes the two quorum recovery files in the state directory. {@code recovery-order} holds the recovery
+ * order that this node has accepted. {@code left-behind-by} holds the number of a recovery that this node has learned
+ * of without receiving its order. Writes are durable. A file that cannot be parsed causes an IOException and is never
+ * treated as absent.
  */
 public final class RecoveryFiles {
     private final DurableFiles writer = DurableFiles.ofAgent();
@@ -26,7 +27,10 @@ public final class RecoveryFiles {
         this.leftBehind = stateDirectory.resolve("left-behind-by");
     }
 
-    /** This node has to do with a recovery, as far as can be told without reading anything. */
+    /**
+     * Returns true if either file may exist, which means that this node is affected by a quorum recovery. The files are
+     * not read.
+     */
     public boolean isConcerned() {
         return !Files.notExists(order) || !Files.notExists(leftBehind);
     }
@@ -35,7 +39,7 @@ public final class RecoveryFiles {
         return order;
     }
 
-    /** The order that this node has taken last, carried out or not yet. */
+    /** Returns the recovery order that this node accepted last, whether or not it has been applied yet. */
     public Optional<RecoveryOrder> readOrder() throws IOException {
         return StateFile.failIfDamaged(order, UTF_8, this::parseOrder);
     }
@@ -48,12 +52,15 @@ public final class RecoveryFiles {
         }
     }
 
-    /** A survivor takes it, or a node that joins the group that it made. */
+    /**
+     * Stores the recovery order. This is done by a survivor, and by a node that joins the Raft group that the order
+     * created.
+     */
     public void writeOrder(RecoveryOrder taken) throws IOException {
         write(order, taken.text());
     }
 
-    /** Number of the latest recovery that this node has met; 0 when it has met none. */
+    /** Returns the number of the latest recovery that has left this node behind, or 0 if there is none. */
     public int readLeftBehindBy() throws IOException {
         return StateFile.failIfDamaged(leftBehind, UTF_8, text -> parseNumber(text.strip()))
                 .orElse(0);
@@ -67,7 +74,7 @@ public final class RecoveryFiles {
         }
     }
 
-    /** Never goes back. */
+    /** Records that the given recovery has left this node behind. The stored number never decreases. */
     public void writeLeftBehindBy(int recovery) throws IOException {
         if (recovery > readLeftBehindBy()) {
             write(leftBehind, recovery + "\n");

@@ -17,14 +17,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What the survivors of a lost majority are told: who they are, which Raft group they form, and what the cluster's state is. Every
- * one of them has to be given the same order.
+ * The instructions for the surviving nodes after a majority of the voters was lost. The order names the survivors, the
+ * Raft group that they form, and the cluster state. Every survivor must receive the same order.
  *
- * @param command the first command of the new group
+ * @param command the first command of the new Raft group
  */
 public record RecoveryOrder(RecoverCluster command) {
     private static final String HEADER =
-            "# An order of quorate-agent recover-quorum. Every survivor takes the same one.";
+            "# Recovery order written by quorate-agent recover-quorum. Apply the same file on every surviving node.";
     private static final String COMMAND = "command=";
     private static final String CHECKSUM = "sha256=";
     private static final int LINE = 100;
@@ -34,12 +34,15 @@ public record RecoveryOrder(RecoverCluster command) {
         return command.state().cluster();
     }
 
-    /** Number of the recovery, from 1: part of the new group's name and of its epochs. */
+    /** Returns the number of the recovery, starting at 1. It is part of the new Raft group's name and of its epochs. */
     public int number() {
         return command.state().recovery();
     }
 
-    /** Names the group that the order makes: another order of the same number makes another group. */
+    /**
+     * Returns the name of the Raft group that this order creates. A different order with the same number creates a
+     * different group.
+     */
     public String name() {
         return number() + "-" + checksum(encoded()).substring(0, NAME_DIGITS);
     }
@@ -56,7 +59,7 @@ public record RecoveryOrder(RecoverCluster command) {
         return command.state().members().values();
     }
 
-    /** As it lies in a file: lines of text that can be copied and mailed. */
+    /** Returns the order in its file format, which is plain text that can be copied or sent by email. */
     public String text() {
         String encoded = encoded();
         List<String> lines = new ArrayList<>(List.of(
@@ -70,7 +73,11 @@ public record RecoveryOrder(RecoverCluster command) {
         return String.join("\n", lines) + "\n";
     }
 
-    /** @throws RecoveryRefusal when it is not whole, or not what {@link #text} writes */
+    /**
+     * Parses a recovery order.
+     *
+     * @throws RecoveryRefusal if the text is incomplete, or is not in the format that {@link #text} writes
+     */
     public static RecoveryOrder parse(String text) throws RecoveryRefusal {
         StringBuilder encoded = new StringBuilder();
         String checksum = "";
@@ -82,16 +89,16 @@ public record RecoveryOrder(RecoverCluster command) {
             }
         }
         if (encoded.isEmpty() || !checksum.equals(checksum(encoded.toString()))) {
-            throw new RecoveryRefusal("it is not a whole order of recovery: copy the file again");
+            throw new RecoveryRefusal("the recovery order is incomplete or corrupt: copy the file again");
         }
         try {
             ClusterCommand command = CommandCodec.decode(Base64.getDecoder().decode(encoded.toString()));
             if (command instanceof RecoverCluster recover) {
                 return new RecoveryOrder(recover);
             }
-            throw new RecoveryRefusal("it is not an order of recovery: it holds " + command);
+            throw new RecoveryRefusal("the file is not a recovery order: it contains " + command);
         } catch (CodecException | IllegalArgumentException e) {
-            throw new RecoveryRefusal("it cannot be read as an order of recovery: " + e.getMessage());
+            throw new RecoveryRefusal("could not parse the recovery order: " + e.getMessage());
         }
     }
 
@@ -100,7 +107,7 @@ public record RecoveryOrder(RecoverCluster command) {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(encoded.getBytes(StandardCharsets.US_ASCII));
             return HexFormat.of().formatHex(digest);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
+            throw new IllegalStateException("SHA-256 must be available on every Java platform", e);
         }
     }
 }

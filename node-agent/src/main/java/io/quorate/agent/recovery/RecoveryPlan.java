@@ -10,31 +10,30 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * An order of recovery in words, for whoever has to confirm it. Pure.
+ * Describes a recovery order for the operator who must confirm it. This class has no side effects.
  *
- * @param self the node that it is told on
+ * @param self the node on which the description is shown
  */
 public record RecoveryPlan(RecoveryOrder order, NodeId self) {
-    /** Lines without line ends. */
+    /** Returns the description as lines without terminators. */
     public List<String> lines() {
         ClusterState state = order.command().state();
         Vacancy vacancy = state.vacancy().orElseThrow();
         return List.of(
-                "recovery " + order.number() + " of cluster " + order.cluster() + ", seen from " + self,
+                "recovery " + order.number() + " of cluster " + order.cluster() + ", as seen from " + self,
                 "  survivors  " + String.join(", ", names(order.survivors())),
-                "  log        up to term " + order.command().logTerm() + ", index "
-                        + order.command().logIndex() + " (take the survivor whose log goes furthest)",
+                "  Raft log   up to term " + order.command().logTerm() + ", index " + order.command().logIndex() + " (use the survivor with the most recent Raft log)",
                 "  last seen  primary " + vacancy.lastHolder() + position(vacancy.position()) + ", "
                         + state.history().size() + " promotions",
                 "  begins at  epoch " + state.lastEpoch().next() + ", timelines above "
                         + state.lastTimeline().orElseThrow().timeline(),
                 "",
-                "PostgreSQL of each survivor is ended when it is given the order; it starts again with its agent.",
-                "All other nodes count as lost for good. Before you confirm:",
-                "  - their hosts are off, or cut off from every client. Until they have met a survivor, nothing but your word",
-                "    keeps them from writing; after that they stay fenced.",
-                "  - what they acknowledged and no survivor holds is lost. The survivor with the most WAL becomes primary, once",
-                "    every survivor with data has told how far it came.",
+                "PostgreSQL is killed on each survivor when it receives the recovery order, and starts again with its agent.",
+                "All other nodes are treated as permanently lost. Before you confirm, note that:",
+                "  - Their hosts must be powered off or unreachable for all clients. Until they contact a survivor, Quorate cannot",
+                "    prevent them from accepting writes. After that, they stay fenced.",
+                "  - Commits that they acknowledged and that no survivor has are lost. The survivor with the most WAL becomes the",
+                "    primary once every survivor with data has reported its WAL position.",
                 "");
     }
 

@@ -2,7 +2,10 @@ package io.quorate.agent.recovery;
 
 import java.io.Serial;
 
-/** An order of recovery is not made, or not taken, and nothing has changed; the message is for people. */
+/**
+ * Reports that a recovery order could not be created or accepted, and that nothing was changed. The message is meant
+ * for the operator.
+ */
 public final class RecoveryRefusal extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;

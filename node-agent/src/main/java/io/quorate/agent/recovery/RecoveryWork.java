@@ -14,7 +14,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 
-/** Makes orders of recovery from this node's log, and takes them. Works while the agent runs, too: an order counts from its next start. */
+/**
+ * Creates recovery orders from this node's Raft log, and accepts recovery orders. Both also work while the agent is
+ * running; an accepted order takes effect at the agent's next start.
+ */
 public final class RecoveryWork {
     private final String cluster;
     private final NodeId self;
@@ -32,7 +35,7 @@ public final class RecoveryWork {
         this.files = new RecoveryFiles(directories.state());
     }
 
-    /** An agent of this node has its log open. */
+    /** Returns true if an agent on this node has the Raft log open. */
     public boolean isAgentRunning() throws RecoveryRefusal {
         try {
             return directory(order()).isInUse();
@@ -41,12 +44,12 @@ public final class RecoveryWork {
         }
     }
 
-    /** What this node's log tells, also entries of which it is not known whether they were committed. */
+    /** Reads this node's Raft log, including entries that are not known to be committed. */
     public StoredLog log() throws RecoveryRefusal {
         Optional<RecoveryOrder> before = order();
         try {
             StoredLog stored = directory(before).read();
-            // A group that never began knows no more than the order that made it.
+            // A Raft group that never started has no state beyond the recovery order that created it.
             return stored.applied().state().isFounded() || before.isEmpty() ? stored : known(before.get());
         } catch (LogStartException e) {
             throw new RecoveryRefusal(String.valueOf(e.getMessage()));
@@ -54,14 +57,14 @@ public final class RecoveryWork {
     }
 
     /**
-     * An order that begins with what this node's log tells. Changes nothing.
+     * Creates a recovery order from the state in this node's Raft log, without changing anything.
      *
-     * @param lost members that are gone for good; all others are survivors, this node among them
-     * @throws RecoveryRefusal saying why there can be none
+     * @param lost the members that are permanently lost; all other members, including this node, are survivors
+     * @throws RecoveryRefusal if no order can be created, with the reason
      */
     public RecoveryOrder make(Set<NodeId> lost, String requestedBy) throws RecoveryRefusal {
         if (lost.contains(self)) {
-            throw new RecoveryRefusal(self + " is this node: it cannot be lost");
+            throw new RecoveryRefusal("cannot declare " + self + " lost: it is the local node");
         }
         StoredLog log = log();
         try {
@@ -76,8 +79,9 @@ public final class RecoveryWork {
     }
 
     /**
-     * An order that this node has taken, that leaves these members out, and whose group has not begun: whoever asks again for the same has to
-     * be given the same, because this node takes no other one any more.
+     * Returns the order that this node has already accepted, if it excludes the given members and its Raft group has
+     * not started yet. A repeated request must get that same order, because this node no longer accepts a different
+     * one.
      */
     public Optional<RecoveryOrder> notBegun(Set<NodeId> lost) throws RecoveryRefusal {
         Optional<RecoveryOrder> taken = order();
@@ -93,50 +97,45 @@ public final class RecoveryWork {
     }
 
     /**
-     * Durable when it returns; carried out by the next start of the agent. The same order again changes nothing.
+     * Accepts the order and stores it durably. The agent applies it at its next start. Accepting the same order again
+     * has no effect.
      *
-     * @return the file in which it lies
-     * @throws RecoveryRefusal as {@link #check}, and when it cannot be written
+     * @return the file in which the order is stored
+     * @throws RecoveryRefusal if {@link #check} rejects the order, or the file cannot be written
      */
     public Path take(RecoveryOrder order) throws RecoveryRefusal {
         check(order);
         try {
             files.writeOrder(order);
         } catch (IOException e) {
-            throw new RecoveryRefusal("the order could not be written: " + e.getMessage());
+            throw new RecoveryRefusal("could not write the recovery order: " + e.getMessage());
         }
         return files.orderFile();
     }
 
     /**
-     * Changes nothing.
+     * Checks that this node can accept the order, without changing anything.
      *
-     * @throws RecoveryRefusal saying why the order is not for this node, or comes too late
+     * @throws RecoveryRefusal if the order is not meant for this node, or is outdated
      */
     public void check(RecoveryOrder order) throws RecoveryRefusal {
         require(
                 order.cluster().equals(cluster),
-                "the order is for cluster " + order.cluster() + ", this node belongs to " + cluster);
+                "the recovery order is for cluster " + order.cluster() + ", but this node belongs to cluster " + cluster);
         require(
                 order.survivors().contains(self),
-                "the order's survivors are " + order.survivors() + ": " + self + " counts as lost");
+                "the survivors in the recovery order are " + order.survivors() + ", so " + self + " is treated as lost");
         Optional<RecoveryOrder> before = order();
         if (before.equals(Optional.of(order))) {
             return;
         }
         require(
                 order.number() == numberOf(before) + 1,
-                "the order is that of recovery " + order.number() + ", and this node has taken "
-                        + (before.isEmpty()
-                                ? "none: the next is 1"
-                                : "recovery " + numberOf(before) + ", another one"));
+                "the order is for recovery " + order.number() + ", but this node has accepted " + (before.isEmpty() ? "no recovery order yet and expects recovery 1" : "a different order, for recovery " + numberOf(before)));
         StoredLog own = log();
         require(
                 !own.isAheadOf(order.command().logTerm(), order.command().logIndex()),
-                "this node's log goes further than the one that the order was made from (term " + own.term()
-                        + ", index "
-                        + own.index() + "; the order: term " + order.command().logTerm() + ", index "
-                        + order.command().logIndex() + "): make the order here, and give it to the others");
+                "this node's Raft log is ahead of the log from which the recovery order was created (this node: term " + own.term() + ", index " + own.index() + "; the order: term " + order.command().logTerm() + ", index " + order.command().logIndex() + "): create the order on this node and apply it on the other survivors");
     }
 
     private RaftDirectory directory(Optional<RecoveryOrder> order) {

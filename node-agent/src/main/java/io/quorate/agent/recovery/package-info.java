@@ -1,6 +1,7 @@
 /**
- * Going on when a majority of the voters is lost for good: what survivors are told to do, where that lies, and what is checked
- * before it is taken. The order is carried out when the agent starts ({@code founding}).
+ * Recovers the cluster after a majority of the voters is permanently lost: defines the recovery order for the
+ * survivors, stores it, and validates it before it is accepted. The bootstrap code applies the order when the agent
+ * starts.
  */
 @NullMarked
 package io.quorate.agent.recovery;

@@ -7,9 +7,15 @@ import io.quorate.proto.v1.PrimaryNews;
 import java.time.Duration;
 import java.util.Optional;
 
-/** One call of one follower. Used under the lock of {@link Pools}; never blocks. */
+/**
+ * The streaming call of one pool follower, which is a {@code clusterctl follow} process. It is used under the lock of
+ * {@link Pools} and never blocks.
+ */
 final class Follower {
-    /** With what else a switchover may wait for, this has to fit into the coordinator's time for one. */
+    /**
+     * The maximum time to wait for a pool to drain. Together with the other waits of a switchover, it must fit within
+     * the coordinator's switchover timeout.
+     */
     private static final Duration LONGEST_DRAIN = Duration.ofSeconds(10);
 
     private static final int LONGEST_TEXT = 200;
@@ -25,7 +31,7 @@ final class Follower {
     }
 
     void hear(PoolReport latest, long now) {
-        // Whatever else it holds is not kept: there may be a thousand followers.
+        // Keep only the required fields, because there may be a thousand followers.
         report = PoolReport.newBuilder()
                 .setName(printable(latest.getName()))
                 .setDrainMs(latest.getDrainMs())
@@ -39,7 +45,10 @@ final class Follower {
         return Duration.ofNanos(now - heardAt);
     }
 
-    /** Each news once. Nothing piles up for one that does not read: it gets the latest when it does again. */
+    /**
+     * Sends an update at most once. Nothing is queued for a follower that is not reading, and it receives the latest
+     * update when it reads again.
+     */
     void tell(PrimaryNews news) {
         if (news.getSequence() > toldSequence && call.isReady()) {
             toldSequence = news.getSequence();
@@ -63,14 +72,14 @@ final class Follower {
         return report.getAnswersSwitchover() == switchover;
     }
 
-    /** Why its clients may notice this switchover; empty when they will only wait. */
+    /** Returns why the pool's clients may be disrupted by this switchover, or empty if they will only have to wait. */
     Optional<String> trouble(long switchover) {
         return hasAnswered(switchover)
                 ? Optional.of(report.getTrouble()).filter(text -> !text.isEmpty())
-                : Optional.of("its transactions did not end within " + drain().toMillis() + " ms");
+                : Optional.of("its transactions did not finish within " + drain().toMillis() + " ms");
     }
 
-    /** It goes into logs. */
+    /** Truncates the text and removes control characters, because it is written to logs. */
     private static String printable(String text) {
         return text.substring(0, Math.min(text.length(), LONGEST_TEXT)).replaceAll("\\p{Cntrl}", " ");
     }

@@ -4,22 +4,25 @@ import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import java.util.Locale;
 
-/** What a hook is told that its node is. */
+/** The role of the node, as it is passed to the role hook. */
 enum HookRole {
-    /** Before the agent has found out; a hook sees it only as the role of before. */
+    /** The agent has not determined the role yet. A hook sees this value only as the previous role. */
     UNKNOWN,
-    /** Clients can write here. */
+    /** The node accepts writes from clients. */
     PRIMARY,
-    /** PostgreSQL runs in recovery. */
+    /** PostgreSQL is running in recovery. */
     STANDBY,
-    /** Neither. */
+    /** The node is neither a writable primary nor a standby. */
     NONE;
 
     String word() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** "Not known" changes nothing: a script that moves an address must not do so because an agent restarts. */
+    /**
+     * Returns the role after the given status. An unknown state does not change the role, because a script must not
+     * move an IP address merely because an agent restarted.
+     */
     HookRole after(NodeStatus said) {
         return switch (said.role()) {
             case STANDBY -> STANDBY;
@@ -29,12 +32,15 @@ enum HookRole {
         };
     }
 
-    /** Unless it had them, it is on its way there; and an agent that has just started does not know yet what its lease is worth. */
+    /**
+     * Returns the role of a primary that does not accept writes. If it did not accept them before, the role is
+     * unchanged: it is still being promoted, or its agent has just started and has not validated the lease yet.
+     */
     private HookRole withoutWrites() {
         return this == PRIMARY ? NONE : this;
     }
 
-    /** A primary that does not answer goes on, or loses the lease. */
+    /** Returns true if the primary may merely be unresponsive. Such a primary either resumes or loses the lease. */
     private boolean mayOnlyHang(NodeStatus said) {
         return said.state() == NodeState.STOPPED && said.holdsLease() && (this == UNKNOWN || this == PRIMARY);
     }

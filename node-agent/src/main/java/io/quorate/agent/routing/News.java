@@ -12,14 +12,14 @@ import io.quorate.proto.v1.WritableNode;
 import java.util.Map;
 import java.util.Optional;
 
-/** What followers are told, from what this node knows. Pure. */
+/** Builds the updates for pool followers from this node's view of the cluster. */
 final class News {
     private News() {}
 
     /**
-     * Without a sequence number.
+     * Returns the current update, without a sequence number.
      *
-     * @param pauseFor the switchover for which pools are to be paused; 0 for none
+     * @param pauseFor the ID of the switchover for which the pools must pause, or 0
      */
     static PrimaryNews of(NodeStatus own, Map<NodeId, SeenStatus> others, ClusterState state, long pauseFor) {
         PrimaryNews.Builder news = PrimaryNews.newBuilder().setAgentIncarnation(own.agentIncarnation());
@@ -41,7 +41,10 @@ final class News {
         return news.build();
     }
 
-    /** The first agents do not tell whether clients get in; theirs do some milliseconds after the epoch is established. */
+    /**
+     * Returns true if the primary's status shows that it accepts writes. The earliest agent versions do not report
+     * whether they admit clients, and do so a few milliseconds after the epoch is established.
+     */
     private static boolean isHeardToWrite(Promotion promotion, Map<NodeId, SeenStatus> others, ClusterState state) {
         boolean isEstablished = state.sync()
                 .filter(sync -> sync.epoch().equals(promotion.epoch()))

@@ -6,7 +6,7 @@ import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.PrimaryNews;
 
-/** Takes the calls of followers to {@link Pools}. */
+/** The gRPC service that passes the calls of pool followers to {@link Pools}. */
 public final class PoolService extends PoolServiceGrpc.PoolServiceImplBase {
     private final Pools pools;
 
@@ -17,7 +17,7 @@ public final class PoolService extends PoolServiceGrpc.PoolServiceImplBase {
     @Override
     public StreamObserver<PoolReport> followPrimary(StreamObserver<PrimaryNews> reply) {
         var call = (ServerCallStreamObserver<PrimaryNews>) reply;
-        // Without this, news for a follower that has gone would be an exception.
+        // Without a cancel handler, sending an update to a follower that has disconnected would throw an exception.
         call.setOnCancelHandler(() -> {});
         Follower follower = pools.join(call);
         return new StreamObserver<>() {

@@ -23,15 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pools whose followers are connected to this agent. Thread-safe, and without a thread: news leave when the loop has said something, so
- * a loop that stands still tells nothing.
+ * Tracks the connection pools whose followers are connected to this agent. This class is thread-safe and has no thread
+ * of its own. Updates are sent when the control loop publishes a status, so a stalled loop sends none.
  */
 public final class Pools {
     private static final Logger LOG = LoggerFactory.getLogger(Pools.class);
 
     private static final int MOST_FOLLOWERS = 1000;
     private static final Duration AGAIN = Duration.ofSeconds(1);
-    /** A follower answers all news; its host may be lost. */
+    /** How long a follower may be silent. It responds to every update, so silence suggests that its host has failed. */
     private static final Duration LONGEST_SILENCE = Duration.ofSeconds(5);
 
     private static final long LOOK_MS = 20;
@@ -48,9 +48,11 @@ public final class Pools {
     private boolean isClosed;
 
     /**
-     * @param state as this node has applied it
-     * @param others what the other nodes said
-     * @param journal told of pools that a switchover went on without
+     * Creates an instance without followers.
+     *
+     * @param state supplies the cluster state that this node has applied
+     * @param others supplies the statuses of the other nodes
+     * @param journal receives an event for each pool that a switchover stopped waiting for
      */
     public Pools(
             Supplier<ClusterState> state,
@@ -63,11 +65,11 @@ public final class Pools {
         this.nanoTime = nanoTime;
     }
 
-    /** Takes what the loop says of this node, in each of its turns. Never blocks. */
+    /** Accepts this node's status from the control loop, in every iteration. Never blocks. */
     public synchronized void see(NodeStatus status) {
         own = Optional.of(status);
-        // A switchover may be called off when the server has stopped. Only a status from after the operation is sure to
-        // know that.
+        // A switchover may be cancelled after the server has stopped. Only a status from after the operation is certain
+        // to reflect that.
         if (pauseFor != 0 && !isPending(pauseFor) && status.operation().isEmpty()) {
             pauseFor = 0;
         }
@@ -75,11 +77,12 @@ public final class Pools {
     }
 
     /**
-     * Has all pools paused, and waits for each as long as its follower has asked for. It ends sooner when clients cannot write here any more,
-     * so that no failover waits, and when the thread is interrupted. The pools go on when this switchover has ended, however.
+     * Asks all pools to pause, and waits for each one for as long as its follower has requested. The wait ends early if
+     * the thread is interrupted, or if this node stops accepting writes, so that it never delays a failover. The pools
+     * resume when this switchover ends, whatever its outcome.
      *
-     * @param phase told for whom it waits
-     * @return whether there was a pool
+     * @param phase receives a message that names the pools being waited for
+     * @return true if there was at least one pool
      */
     public boolean pause(long switchover, Consumer<String> phase) {
         long start = nanoTime.getAsLong();
@@ -96,13 +99,18 @@ public final class Pools {
         return true;
     }
 
-    /** The agent is about to end, and to send its followers away. Whoever waits for them is interrupted: their leaving is no answer. */
+    /**
+     * Prepares for the agent's shutdown, which disconnects the followers. A thread that is waiting for them is
+     * interrupted, because a disconnect must not count as a response.
+     */
     public synchronized void close() {
         isClosed = true;
         notifyAll();
     }
 
-    /** For people; empty when nobody was asked. */
+    /**
+     * Asks the pools to pause, and returns a description of them for messages, or an empty string if there are none.
+     */
     private synchronized String askToPause(long switchover) {
         pauseFor = switchover;
         tell();
@@ -110,7 +118,7 @@ public final class Pools {
         return names.isEmpty() ? "" : (names.size() == 1 ? "pool of " : "pools of ") + String.join(", ", names);
     }
 
-    /** Of those who follow, for people. */
+    /** Returns the names of the connected followers, for messages. */
     synchronized List<String> names() {
         return followers.stream().map(Follower::name).distinct().toList();
     }
@@ -120,16 +128,16 @@ public final class Pools {
             wait(LOOK_MS);
         }
         if (isClosed) {
-            throw new InterruptedException("the agent ends");
+            throw new InterruptedException("the agent is shutting down");
         }
         if (!goesOn(switchover)) {
-            // No pool has had its time, so none is to blame.
+            // The wait ended early, so no pool is reported as late.
             return List.of();
         }
         return followers.stream()
                 .flatMap(follower -> follower
                         .trouble(switchover)
-                        .map(why -> "waits no longer for the pool of " + follower.name() + ": " + why)
+                        .map(why -> "stopped waiting for the connection pool of " + follower.name() + ": " + why)
                         .stream())
                 .distinct()
                 .toList();
@@ -163,7 +171,7 @@ public final class Pools {
             followers.add(follower);
         } else {
             follower.end(Status.RESOURCE_EXHAUSTED.withDescription(
-                    "this agent has " + MOST_FOLLOWERS + " followers, and takes no more"));
+                    "too many pool followers: this agent accepts at most " + MOST_FOLLOWERS));
         }
         return follower;
     }
@@ -173,7 +181,7 @@ public final class Pools {
         notifyAll();
     }
 
-    /** @return whether its call was still open */
+    /** Removes a follower, and returns true if its call was still open. */
     synchronized boolean leave(Follower follower) {
         notifyAll();
         return followers.remove(follower);
@@ -195,7 +203,7 @@ public final class Pools {
             if (follower.silence(now).compareTo(LONGEST_SILENCE) > 0) {
                 followers.remove(follower);
                 follower.end(Status.UNAVAILABLE.withDescription(
-                        "the agent has heard nothing of this follower for " + LONGEST_SILENCE.toSeconds() + " s"));
+                        "the agent has received no message from this pool follower for " + LONGEST_SILENCE.toSeconds() + " s"));
             } else {
                 follower.tell(last);
             }

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls one program for each change of the role, one call at a time, on the thread {@code role-hook}. What changes during a call is told by one
- * call after it, with the latest role: nothing queues. Thread-safe.
+ * Runs a program for each change of the node's role, one call at a time, on the thread {@code role-hook}. Changes
+ * during a call are not queued, but result in a single further call with the latest role. This class is thread-safe.
  */
 public final class RoleHook implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RoleHook.class);
@@ -51,8 +51,10 @@ public final class RoleHook implements AutoCloseable {
     }
 
     /**
-     * @param timeout of one call; then the program is killed with what it has started
-     * @param journal told of calls that fail
+     * Creates the hook and starts its thread.
+     *
+     * @param timeout the time limit of one call, after which the program and its child processes are killed
+     * @param journal receives an event for each failed call
      */
     public static RoleHook start(Path program, Duration timeout, String cluster, NodeId node, Journal journal) {
         RoleHook hook = new RoleHook(program, timeout, cluster, node, journal);
@@ -60,7 +62,7 @@ public final class RoleHook implements AutoCloseable {
         return hook;
     }
 
-    /** Takes what the loop says of this node. Never blocks. */
+    /** Accepts the latest status of this node from the control loop. Never blocks. */
     public synchronized void see(NodeStatus status, Epoch epoch) {
         HookRole role = wanted.role().after(status);
         boolean isPrimaryAnew = status.takesWrites() && !epoch.equals(wanted.epoch());
@@ -70,7 +72,10 @@ public final class RoleHook implements AutoCloseable {
         }
     }
 
-    /** The node's server has stopped for good: waits, at most so long, until the program has been told. */
+    /**
+     * Reports that the node's server has stopped permanently, and waits up to {@code limit} until the program has been
+     * called with that role.
+     */
     public synchronized void awaitLastCall(Epoch epoch, Duration limit) throws InterruptedException {
         isStopped = true;
         wanted = new Standing(HookRole.NONE, epoch);
@@ -113,17 +118,17 @@ public final class RoleHook implements AutoCloseable {
                 .addKeyValue("epoch", change.now().epoch())
                 .addKeyValue("role", role)
                 .addKeyValue("program", program)
-                .log(failure.map(why -> "the hook " + why).orElse("the hook has run"));
-        // What a program prints stays on its node: every viewer can read the cluster's events.
+                .log(failure.map(why -> "the role hook " + why).orElse("the role hook completed"));
+        // The program's output stays in the agent log, because every viewer can read the cluster's event log.
         failure.ifPresent(why -> journal.note(Note.of(
                 change.now().epoch(),
                 EventCode.HOOK_FAILED,
-                "its hook for the role " + role + " has failed: see its agent's log")));
+                "the role hook failed for role " + role + ": see the node's agent log")));
     }
 
-    /** How it failed; empty when it did not. */
+    /** Runs the program, and returns a description of the failure, or empty on success. */
     private Optional<String> run(Change change) throws InterruptedException {
-        // timeout(1) keeps the deadline where this agent is killed meanwhile.
+        // timeout(1) enforces the time limit even if this agent is killed meanwhile.
         List<String> command = List.of(
                 "timeout",
                 "-s",
@@ -149,7 +154,7 @@ public final class RoleHook implements AutoCloseable {
         }
     }
 
-    /** Kills a call that is under way: the next agent begins with one of its own. */
+    /** Kills a call in progress. The next agent makes its own call when it starts. */
     @Override
     public void close() {
         thread.interrupt();
@@ -161,7 +166,10 @@ public final class RoleHook implements AutoCloseable {
     }
 
     private record Standing(HookRole role, Epoch epoch) {
-        /** Between two primacies of one node another may have had the address that the program moves. */
+        /**
+         * Returns true if the program must be called for this state. A new epoch of the same primary counts, because
+         * another node may have held the IP address in between.
+         */
         boolean isNewsAfter(Standing before) {
             return role != before.role || (role == HookRole.PRIMARY && !epoch.equals(before.epoch));
         }

@@ -8,14 +8,17 @@ import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends what a future comes to; what nobody expected is logged with the operation and answered with INTERNAL. */
+/**
+ * Sends the result of a future as a gRPC response. An unexpected exception is logged with the name of the operation and
+ * returned as INTERNAL.
+ */
 public final class Answers {
     private static final Logger LOG = LoggerFactory.getLogger(Answers.class);
 
     private Answers() {}
 
     public static <T> void send(StreamObserver<T> caller, String operation, CompletableFuture<T> answer) {
-        // Without this an answer to a caller that has gone away would be an exception.
+        // Without a cancel handler, responding to a client that has disconnected would throw an exception.
         ((ServerCallStreamObserver<T>) caller).setOnCancelHandler(() -> {});
         CompletableFuture<T> unused = answer.whenComplete((value, failure) -> {
             if (failure != null) {
@@ -27,7 +30,10 @@ public final class Answers {
         });
     }
 
-    /** Answers at once. {@code afterwards} runs on a thread of the server's when the answer has left, or the caller has gone away. */
+    /**
+     * Sends the response immediately. {@code afterwards} runs on a gRPC server thread once the response has been sent
+     * or the client has disconnected.
+     */
     public static <T> void sendThen(StreamObserver<T> caller, T value, Runnable afterwards) {
         ServerCallStreamObserver<T> call = (ServerCallStreamObserver<T>) caller;
         call.setOnCancelHandler(afterwards);
@@ -43,7 +49,7 @@ public final class Answers {
             caller.onError(cause);
             return;
         }
-        LOG.atError().setCause(cause).addKeyValue("operation", operation).log("a call failed unexpectedly");
+        LOG.atError().setCause(cause).addKeyValue("operation", operation).log("an API call failed unexpectedly");
         caller.onError(ErrorBarrier.INTERNAL.asRuntimeException());
     }
 }

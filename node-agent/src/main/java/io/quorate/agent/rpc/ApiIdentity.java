@@ -3,8 +3,8 @@ package io.quorate.agent.rpc;
 import io.quorate.consensus.model.NodeId;
 
 /**
- * Who answers.
+ * Identifies the agent that answers an API call.
  *
- * @param cluster configured name of the cluster, for answers given before it is founded
+ * @param cluster the configured cluster name, which is used in responses before the cluster is created
  */
 public record ApiIdentity(String cluster, NodeId node, String agentVersion) {}

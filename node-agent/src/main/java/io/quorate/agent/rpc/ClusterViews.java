@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** Takes views of the cluster, as this node knows it. Thread-safe. */
+/** Provides views of the cluster as this node knows it. This class is thread-safe. */
 public final class ClusterViews {
     private static final int MISSED_REPORTS = 3;
     private static final Duration LEAST_REACHABLE_WITHIN = Duration.ofSeconds(2);
@@ -46,7 +46,10 @@ public final class ClusterViews {
         return new AnswerSource(self, seen.leader(), seen.term(), seen.isSelfReady(), isConfirmed, pendingFor);
     }
 
-    /** The replicated state does not tell when a switchover began, so this node notes when it saw the pending switchover first. */
+    /**
+     * Records when this node first saw the pending switchover, because the replicated state does not contain its start
+     * time.
+     */
     private synchronized void notePending(AppliedState applied) {
         Optional<Long> id = applied.state().switchover().map(Switchover::id);
         if (!pending.map(Pending::id).equals(id)) {

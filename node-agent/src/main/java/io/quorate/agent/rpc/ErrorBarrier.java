@@ -9,11 +9,14 @@ import io.grpc.Status;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What no service expected is logged here with its operation; the caller learns INTERNAL and where to look, nothing of the inside. */
+/**
+ * Catches unexpected exceptions from the gRPC services and logs them with the name of the operation. The caller
+ * receives INTERNAL and a pointer to the agent log, but no internal details.
+ */
 public final class ErrorBarrier implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorBarrier.class);
 
-    public static final Status INTERNAL = Status.INTERNAL.withDescription("internal error of this agent; its log says more");
+    public static final Status INTERNAL = Status.INTERNAL.withDescription("internal error in the agent: see the agent log for details");
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -28,7 +31,7 @@ public final class ErrorBarrier implements ServerInterceptor {
                     LOG.atError()
                             .setCause(e)
                             .addKeyValue("operation", operation)
-                            .log("a call failed unexpectedly");
+                            .log("an API call failed unexpectedly");
                     endWithInternal(call);
                 }
             }
@@ -39,7 +42,7 @@ public final class ErrorBarrier implements ServerInterceptor {
         try {
             call.close(INTERNAL, new Metadata());
         } catch (IllegalStateException e) {
-            LOG.atDebug().setCause(e).log("the call had been answered already");
+            LOG.atDebug().setCause(e).log("the API call had already been closed");
         }
     }
 }

@@ -3,17 +3,22 @@ package io.quorate.agent.rpc;
 import java.io.Serial;
 import java.net.InetSocketAddress;
 
-/** A server could not listen; the message names the address, the setting that it comes from, and the remedy. */
+/**
+ * Thrown when a server cannot listen on its address. The message names the address, the setting that it comes from, and
+ * how to fix the problem.
+ */
 public final class ListenException extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;
 
-    /** @param setting name of the setting that the address comes from */
+    /**
+     * Creates the exception with a message for the operator.
+     *
+     * @param setting the name of the setting that the address comes from
+     */
     public ListenException(InetSocketAddress address, String setting, Throwable cause) {
         super(
-                "cannot listen on " + address.getHostString() + ":" + address.getPort() + " (setting " + setting + "): "
-                        + reason(cause)
-                        + "; is another program, or another agent, using it? Name a free port and an address of this machine",
+                "could not listen on " + address.getHostString() + ":" + address.getPort() + " (setting " + setting + "): " + reason(cause) + ". Check whether another program or agent is using the port, and configure a free port and an address of this machine",
                 cause);
     }
 

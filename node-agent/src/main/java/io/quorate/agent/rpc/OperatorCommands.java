@@ -27,7 +27,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Takes what an operator asked for to the log, if this node coordinates; turns every other outcome into its refusal. */
+/**
+ * Proposes an operator's command to the Raft log if this node is the coordinator. Every outcome other than success is
+ * converted to a gRPC error.
+ */
 public final class OperatorCommands {
     private static final Duration CONFIRMATION_DEADLINE = Duration.ofSeconds(1);
     private static final Duration DEADLINE = Duration.ofSeconds(5);
@@ -40,7 +43,11 @@ public final class OperatorCommands {
         this.journal = journal;
     }
 
-    /** @throws io.grpc.StatusRuntimeException with the coordinator's address, if this node does not coordinate */
+    /**
+     * Checks that this node is the coordinator.
+     *
+     * @throws io.grpc.StatusRuntimeException with the coordinator's address, if this node is not the coordinator
+     */
     public void requireCoordinator() {
         Leadership leadership = log.leadership();
         if (!leadership.isSelfReady()) {
@@ -52,7 +59,10 @@ public final class OperatorCommands {
         return log.isVoter(member);
     }
 
-    /** Whether a majority confirms now what this node knows; false at once when it does not coordinate. */
+    /**
+     * Asks a majority to confirm that this node's state is current. The future completes with false immediately if this
+     * node is not the coordinator.
+     */
     public CompletableFuture<Boolean> confirm() {
         if (!log.leadership().isSelfReady()) {
             return CompletableFuture.completedFuture(false);
@@ -60,21 +70,25 @@ public final class OperatorCommands {
         return log.propose(new ClusterCommand.Observe(), CONFIRMATION_DEADLINE).thenApply(ProposalOutcome::isApplied);
     }
 
-    /** For what only a coordinator may answer: fails unless a majority confirms now that this node is one. */
+    /**
+     * Returns a future that fails unless a majority confirms that this node is still the coordinator. Use it for
+     * requests that only the coordinator may answer.
+     */
     public CompletableFuture<Void> requireConfirmed() {
         return log.propose(new ClusterCommand.Observe(), CONFIRMATION_DEADLINE).thenAccept(outcome -> {
             if (outcome instanceof ProposalOutcome.NotLeader notLeader) {
                 throw Refusals.elsewhere(notLeader.leader(), log.applied().state());
             }
             if (!outcome.isApplied()) {
-                throw Refusals.unknown("no majority has confirmed that this node still coordinates");
+                throw Refusals.unknown("a majority of the voters did not confirm that this node is still the coordinator");
             }
         });
     }
 
     /**
-     * Completes with what the reply says of the state once the command is applied, else with the refusal. The command is never passed on to another
-     * leader: this node's state would not show it yet. The caller is sent there instead.
+     * Proposes the command, and completes with the reply built from the resulting state, or with a gRPC error. The
+     * command is never forwarded to another leader, because this node's state would not reflect it yet. The caller is
+     * redirected to the leader instead.
      */
     public <T> CompletableFuture<T> apply(ClusterCommand command, Function<ClusterState, T> reply) {
         requireCoordinator();
@@ -91,42 +105,44 @@ public final class OperatorCommands {
         }
         if (command instanceof PauseCluster pause) {
             journal.note(
-                    Note.asked(epoch, "pauses the cluster: no automatic action, no failover", pause.requestedBy()));
+                    Note.asked(epoch, "paused the cluster: automatic actions, including failover, are disabled", pause.requestedBy()));
         } else if (command instanceof ResumeCluster resume) {
-            journal.note(Note.asked(epoch, "resumes the cluster", resume.requestedBy()));
+            journal.note(Note.asked(epoch, "resumed the cluster", resume.requestedBy()));
         } else if (command instanceof BeginSwitchover begin) {
-            String what = "begins " + Wording.word(begin.kind()) + " " + begin.id() + " to " + begin.to();
+            String what = "started " + Wording.word(begin.kind()) + " " + begin.id() + " to " + begin.to();
             journal.note(Note.asked(epoch, what, begin.requestedBy()));
         } else if (command instanceof AddMember add) {
             String instead = add.inPlaceOf().map(node -> " in place of " + node).orElse("");
-            journal.note(Note.asked(epoch, "adds member " + add.member().id() + instead, add.requestedBy()));
+            journal.note(Note.asked(epoch, "added member " + add.member().id() + instead, add.requestedBy()));
         } else if (command instanceof RemoveMember remove) {
-            journal.note(Note.asked(epoch, "removes member " + remove.node(), remove.requestedBy()));
+            journal.note(Note.asked(epoch, "removed member " + remove.node(), remove.requestedBy()));
         } else if (command instanceof ChangeMember change) {
             journal.note(Note.asked(epoch, change.change().words(), change.requestedBy()));
         } else if (command instanceof ChangeSettings change) {
-            String what = "changes PostgreSQL's settings to version "
-                    + change.version().number();
+            String what = "changed the cluster-wide PostgreSQL settings to version " + change.version().number();
             journal.note(Note.asked(epoch, what, change.version().requestedBy()));
         } else if (command instanceof ReleaseCluster release) {
-            String what = "releases the cluster: the data of " + release.holder() + " go back to their owner";
+            String what = "started detaching the cluster: the data on " + release.holder() + " will no longer be managed by Quorate";
             journal.note(Note.asked(epoch, what, release.requestedBy()));
         } else if (command instanceof CancelClusterRelease cancel) {
-            journal.note(Note.asked(epoch, "has the cluster go on: it is not released", cancel.requestedBy()));
+            journal.note(Note.asked(epoch, "cancelled the detach: the cluster continues under Quorate", cancel.requestedBy()));
         }
     }
 
-    /** An operator had this node do something with its own server. */
+    /** Records an event for an operation that an operator requested from this node. */
     public void noteOrder(String what, String requestedBy) {
         journal.note(Note.asked(log.applied().state().lastEpoch(), what, requestedBy));
     }
 
-    /** An operator asked for something that cannot be now. */
+    /** Records an event for an operator's request that was rejected. */
     public void noteRefusal(OperatorRule rule, List<String> reasons, String requestedBy) {
         journal.note(Note.refused(log.applied().state().lastEpoch(), rule, reasons, requestedBy));
     }
 
-    /** Notes it when what an operator asks for is refused, at once or by the log. */
+    /**
+     * Runs an operator's request, and records an event if the request is rejected, either immediately or by the Raft
+     * log.
+     */
     public <T> CompletableFuture<T> judge(OperatorRule rule, String requestedBy, Supplier<CompletableFuture<T>> request) {
         CompletableFuture<T> answer;
         try {

@@ -13,12 +13,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** The answers "no" and "not known" in gRPC's terms, as admin.proto promises them. */
+/** Builds the gRPC errors for rejected requests and unknown outcomes, as specified in admin.proto. */
 public final class Refusals {
     /** The reason that a witness gives for refusing a request that needs a server. */
-    public static final String NO_SERVER = "there is no PostgreSQL here";
+    public static final String NO_SERVER = "this node does not run PostgreSQL";
 
-    /** Who coordinates: {@code name host:port}; empty when this node knows none. Its presence tells "ask there" from "refused". */
+    /**
+     * The trailer that names the coordinator as {@code name host:port}; its value is empty if this node knows no
+     * coordinator. Its presence distinguishes a redirect from a rejection.
+     */
     public static final Metadata.Key<String> COORDINATOR =
             Metadata.Key.of("quorate-coordinator", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -32,7 +35,11 @@ public final class Refusals {
         return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException();
     }
 
-    /** @throws StatusRuntimeException with all that speaks against a request, if anything does */
+    /**
+     * Rejects the request if the list contains any reason.
+     *
+     * @throws StatusRuntimeException with all the reasons
+     */
     public static void require(List<String> refusals) {
         if (!refusals.isEmpty()) {
             throw refused(String.join("; ", refusals));
@@ -43,14 +50,14 @@ public final class Refusals {
         return refused(rejection.detail().isEmpty() ? rejection.code().name() : rejection.detail());
     }
 
-    /** Submitted; whether it was or will be done is not known. */
+    /** Returns the error for a command that was submitted but whose outcome is unknown. */
     public static StatusRuntimeException unknown(String why) {
         return Status.DEADLINE_EXCEEDED
                 .withDescription(LegacyText.OUTCOME_UNKNOWN + why)
                 .asRuntimeException();
     }
 
-    /** Nothing was submitted: only the coordinator answers this. */
+    /** Returns the error that redirects the caller to the coordinator. The command was not submitted. */
     public static StatusRuntimeException elsewhere(Optional<NodeId> coordinator, ClusterState state) {
         Metadata trailers = new Metadata();
         String hint = coordinator
@@ -59,12 +66,15 @@ public final class Refusals {
                 .orElse("");
         trailers.put(COORDINATOR, hint);
         String text = hint.isEmpty()
-                ? "this node does not coordinate and knows no coordinator"
-                : "this node does not coordinate: ask " + hint;
+                ? "this node is not the coordinator and does not know which node is"
+                : "this node is not the coordinator: send the request to " + hint;
         return Status.FAILED_PRECONDITION.withDescription(text).asRuntimeException(trailers);
     }
 
-    /** Why the cluster said no; empty for every other failure, and for none. */
+    /**
+     * Returns the reason if the failure is a rejection by the cluster. Returns empty for any other failure, and for
+     * null.
+     */
     static Optional<String> reason(@Nullable Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof StatusRuntimeException refused

@@ -8,13 +8,16 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
-/** What a person typed, checked: each refusal names the thing, the value found and what is allowed. Pure. */
+/**
+ * Validates the fields of an operator's request. Each error names the field, its value and the expected values. This
+ * class has no side effects.
+ */
 public final class RequestChecks {
     private static final int MAX_REQUESTED_BY = 100;
 
     private RequestChecks() {}
 
-    /** The member that a name stands for; empty for an empty name. */
+    /** Returns the member with the given name, or empty if the name is an empty string. */
     public static Optional<NodeId> target(String name, ClusterState state) {
         if (name.isEmpty()) {
             return Optional.empty();
@@ -23,56 +26,56 @@ public final class RequestChecks {
                 .map(Member::id)
                 .filter(id -> id.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> Refusals.invalid("to is '" + name + "': there is no such node; " + known(state))));
+                .orElseThrow(() -> Refusals.invalid("target node \"" + name + "\" does not exist: " + known(state))));
     }
 
-    /** As {@link #target}, and an empty name is refused too. */
+    /** Returns the member with the given name like {@link #target}, but rejects an empty name. */
     public static NodeId requiredTarget(String name, ClusterState state) {
         return target(name, state)
-                .orElseThrow(() -> Refusals.invalid("to is missing: a failover names its node; " + known(state)));
+                .orElseThrow(() -> Refusals.invalid("the target node is missing: a failover requires one; " + known(state)));
     }
 
-    /** The member that a name stands for. */
+    /** Returns the member with the given name, and rejects an unknown name. */
     public static NodeId requiredNode(String name, ClusterState state) {
         return state.members().keySet().stream()
                 .filter(id -> id.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> Refusals.invalid("node is '" + name + "': there is no such node; " + known(state)));
+                .orElseThrow(() -> Refusals.invalid("node \"" + name + "\" does not exist: " + known(state)));
     }
 
-    /** The node that a name stands for, member or not; empty for an empty name. */
+    /** Parses a node name, which does not have to be a member. Returns empty if the name is an empty string. */
     public static Optional<NodeId> node(String what, String name) {
         if (name.isEmpty()) {
             return Optional.empty();
         }
         if (!NodeId.isValid(name)) {
-            throw Refusals.invalid(what + " is '" + name + "': allowed is " + NodeId.RULE);
+            throw Refusals.invalid("invalid value \"" + name + "\" for " + what + ": expected " + NodeId.RULE);
         }
         return Optional.of(new NodeId(name));
     }
 
-    /** One that other nodes can dial, in the form that everybody writes. */
+    /** Validates an address that other nodes must be able to connect to, and returns it in normalized form. */
     public static String address(String what, String text) {
         try {
             Address address = Address.parse(text);
             if (address.isWildcard()) {
                 throw Refusals.invalid(
-                        what + " is " + text + ": allowed is an address that the other nodes can connect to");
+                        "invalid value \"" + text + "\" for " + what + ": expected an address that the other nodes can connect to");
             }
             return address.toString();
         } catch (IllegalArgumentException e) {
-            throw Refusals.invalid(what + " is '" + text + "': allowed is " + Address.RULE);
+            throw Refusals.invalid("invalid value \"" + text + "\" for " + what + ": expected " + Address.RULE);
         }
     }
 
     /**
-     * Who asks: by his certificate, then as he says himself. Goes into the log, so it is kept short and printable.
+     * Returns the name of the requester: the name in the client certificate, followed by the name that the client
+     * supplied. The result is stored in the Raft log, so it must be short and printable.
      */
     public static String requestedBy(String text) {
         boolean isPrintable = text.chars().noneMatch(Character::isISOControl);
         if (text.length() > MAX_REQUESTED_BY || !isPrintable) {
-            throw Refusals.invalid("requested_by has " + text.length() + " characters: allowed are up to "
-                    + MAX_REQUESTED_BY + ", without control characters");
+            throw Refusals.invalid("invalid requested_by of " + text.length() + " characters: expected at most " + MAX_REQUESTED_BY + " characters and no control characters");
         }
         return CallerGate.caller().map(caller -> withName(caller.name(), text)).orElse(text);
     }
@@ -85,6 +88,6 @@ public final class RequestChecks {
     private static String known(ClusterState state) {
         return state.isFounded()
                 ? "the nodes are " + Wording.list(state.members().keySet())
-                : "the cluster has not been founded yet";
+                : "the cluster has not been created yet";
     }
 }

@@ -5,7 +5,10 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.UpgradeProgress;
 
-/** Whoever has asked for something long. It goes on without its caller. */
+/**
+ * Streams the progress of a long operation, such as an upgrade or a backup, to the client that requested it. The
+ * operation continues if the client disconnects.
+ */
 public record UpgradeStream(ServerCallStreamObserver<UpgradeProgress> observer) {
     public UpgradeStream {
         observer.setOnCancelHandler(() -> {});
@@ -21,7 +24,11 @@ public record UpgradeStream(ServerCallStreamObserver<UpgradeProgress> observer) 
         end(self, result, UpgradeProgress.newBuilder());
     }
 
-    /** @param last the contents of the last message, which is sent only after a success */
+    /**
+     * Finishes the stream with the result of the operation.
+     *
+     * @param last the contents of the last message, which is sent only after a success
+     */
     public synchronized void end(NodeId self, ActionResult<?> result, UpgradeProgress.Builder last) {
         if (observer.isCancelled()) {
             return;

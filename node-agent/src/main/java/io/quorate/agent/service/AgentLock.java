@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Held by the agent of a node as long as it runs, and by whoever does what no agent may run beside. The operating system takes it from a
- * process that ends, however that happens.
+ * A file lock that the agent of a node holds while it runs. Commands that must not run alongside an agent also take it.
+ * The operating system releases the lock when the process exits, for whatever reason.
  */
 public final class AgentLock implements AutoCloseable {
     private static final long LOOK_MILLIS = 50;
@@ -25,19 +25,26 @@ public final class AgentLock implements AutoCloseable {
         this.file = file;
     }
 
-    /** Empty while another process has it; not to be asked by the one that has. Makes the state directory when that is missing. */
+    /**
+     * Acquires the lock, or returns empty if another process holds it. The process that holds the lock must not call
+     * this. Creates the state directory if it is missing.
+     */
     public static Optional<AgentLock> tryTake(Path stateDirectory) throws IOException {
         DurableFiles.ofAgent().makeDirectory(stateDirectory);
         FileChannel file = FileChannel.open(path(stateDirectory), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         return held(file, file.tryLock());
     }
 
-    /** Every agent makes it, before anything else. */
+    /** Returns the path of the lock file, which every agent creates before anything else. */
     public static Path path(Path stateDirectory) {
         return stateDirectory.resolve("agent.lock");
     }
 
-    /** @param lock null when another process has it */
+    /**
+     * Wraps an acquired lock, or closes the file and returns empty.
+     *
+     * @param lock null if another process holds the lock
+     */
     private static Optional<AgentLock> held(FileChannel file, @Nullable FileLock lock) throws IOException {
         if (lock == null) {
             file.close();
@@ -47,8 +54,8 @@ public final class AgentLock implements AutoCloseable {
     }
 
     /**
-     * Keeps agents out as well, and needs no right to write: the disk may have become read-only. Empty while an agent runs, or somebody else
-     * who must be alone.
+     * Acquires a shared lock, which also keeps agents from starting but needs no write access, because the disk may
+     * have become read-only. Returns empty while an agent or another exclusive holder is running.
      */
     public static Optional<AgentLock> keepOut(Path stateDirectory) throws IOException {
         Path path = path(stateDirectory);
@@ -59,7 +66,7 @@ public final class AgentLock implements AutoCloseable {
         return held(file, file.tryLock(0, Long.MAX_VALUE, true));
     }
 
-    /** {@link #tryTake}, and waits for the other process to end. Empty when it has not within this time. */
+    /** Retries {@link #tryTake} until the other process exits. Returns empty if the timeout expires first. */
     public static Optional<AgentLock> take(Path stateDirectory, Duration patience)
             throws IOException, InterruptedException {
         long start = System.nanoTime();

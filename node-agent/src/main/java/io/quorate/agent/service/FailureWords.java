@@ -12,20 +12,24 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends a line of the log with what went wrong: in words where that can happen in operation, such as a server that ends while somebody asks it; with
- * the stack where it is a bug, and for whoever has the agent say more.
+ * Formats the exception of an agent log line. An expected operational failure, such as a server that exits during a
+ * query, is appended as a one-line reason. The stack trace is printed for bugs, and at the DEBUG and TRACE log levels.
  */
 public final class FailureWords extends ThrowableProxyConverter {
     private static final Set<Level> MORE = Set.of(Level.DEBUG, Level.TRACE);
 
     private final boolean isMoreWanted;
 
-    /** For {@code logback.xml}. */
+    /** Creates the converter that {@code logback.xml} uses. */
     public FailureWords() {
         this(System.getenv("QUORATE_AGENT_LOG_LEVEL"));
     }
 
-    /** @param level of Quorate's own lines */
+    /**
+     * Creates a converter for the given log level.
+     *
+     * @param level the log level of Quorate's own loggers
+     */
     FailureWords(@Nullable String level) {
         isMoreWanted = MORE.contains(Level.toLevel(level, Level.INFO));
     }
@@ -41,7 +45,10 @@ public final class FailureWords extends ThrowableProxyConverter {
                 : " reason=\"" + words(failure) + "\"";
     }
 
-    /** Whoever made a checked exception of a cause knew it: the driver does so with an interrupted thread. */
+    /**
+     * Returns true if the outermost exception is unchecked. A cause that was wrapped in a checked exception was
+     * expected; the JDBC driver does this for an interrupted thread, for example.
+     */
     private static boolean isBug(IThrowableProxy failure) {
         @Nullable Throwable outermost = failure instanceof ThrowableProxy known ? known.getThrowable() : null;
         while (outermost instanceof ExecutionException || outermost instanceof CompletionException) {
@@ -51,7 +58,10 @@ public final class FailureWords extends ThrowableProxyConverter {
                 || (outermost instanceof RuntimeException && !(outermost instanceof UncheckedIOException));
     }
 
-    /** Many repeat what their cause says. */
+    /**
+     * Joins the messages of the exception and its causes. Duplicates are skipped, because many exceptions repeat the
+     * message of their cause.
+     */
     private static String words(IThrowableProxy failure) {
         StringBuilder words = new StringBuilder();
         for (IThrowableProxy each = failure; each != null; each = each.getCause()) {

@@ -9,20 +9,25 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * Begins a line of the log with its priority, where systemd's journal reads it: {@code journalctl -p err} then finds what somebody has to get up
- * for (sd-daemon(3)). Elsewhere it is nothing.
+ * Prefixes each agent log line with its syslog priority when the output goes to the systemd journal (see sd-daemon(3)),
+ * so that {@code journalctl -p err} shows the errors that need attention. Other outputs get no prefix.
  */
 public final class JournalPriority extends ClassicConverter {
     private static final String VARIABLE = "JOURNAL_STREAM";
 
     private final boolean isRead;
 
-    /** For {@code logback.xml}. */
+    /** Creates the converter that {@code logback.xml} uses. */
     public JournalPriority() {
         this(System.getenv(), Path.of("/proc/self/fd/2"));
     }
 
-    /** @param stream where the log goes; whoever starts a program with another one hands the variable on all the same */
+    /**
+     * Creates a converter that checks whether the log stream is connected to the journal.
+     *
+     * @param stream the file descriptor of the log output. It must be checked, because a process inherits
+     *     {@code JOURNAL_STREAM} even if its output was redirected.
+     */
     JournalPriority(Map<String, String> environment, Path stream) {
         String journal = environment.getOrDefault(VARIABLE, "");
         isRead = !journal.isEmpty()
@@ -33,7 +38,7 @@ public final class JournalPriority extends ClassicConverter {
         try {
             return Files.readSymbolicLink(stream).toString();
         } catch (IOException e) {
-            // Then nobody reads it either.
+            // If the link cannot be read, assume that the output does not go to the journal.
             return "";
         }
     }

@@ -14,13 +14,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What ends a run of the agent from outside: a signal, after which PostgreSQL goes on for the next agent, or an order to stop the whole node.
- * Thread-safe.
+ * Handles external requests to stop the agent. A signal stops only the agent, and PostgreSQL keeps running for the next
+ * agent. A stop request stops the whole node. This class is thread-safe.
  */
 public final class RunEnd implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunEnd.class);
     private static final Duration CLOSING = Duration.ofSeconds(10);
-    /** Of another agent that is about to end, or of somebody who stops what a killed one has left. */
+    /**
+     * How long to wait for the agent lock. It may be held by an agent that is exiting, or by a command that is stopping
+     * the processes of a killed agent.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final CompletableFuture<Void> asked = new CompletableFuture<>();
@@ -30,7 +33,10 @@ public final class RunEnd implements AutoCloseable {
     private Optional<AgentLock> lock = Optional.empty();
     private Optional<StopDoor> door = Optional.empty();
 
-    /** From now on the process ends with the agent's exit code; Java's own after a signal would be 143. */
+    /**
+     * Installs a shutdown hook, so that after a signal the process exits with the agent's exit code instead of Java's
+     * 143.
+     */
     public void awaitSignal() {
         Runtime.getRuntime().addShutdownHook(new Thread(this::endProcess, "shutdown"));
     }
@@ -53,12 +59,18 @@ public final class RunEnd implements AutoCloseable {
         Runtime.getRuntime().halt(exit.code());
     }
 
-    /** A signal does not cut short a stop of the node that has no fixed time limit and still reports progress. */
+    /**
+     * Returns the number of progress reports of a node stop that has no fixed time limit. A signal does not interrupt
+     * such a stop while it keeps reporting progress.
+     */
     private Optional<Integer> reportsOfOpenEndedStop() {
         return order.filter(given -> !given.limit().isFixed()).map(StopOrder::reports);
     }
 
-    /** False when another agent of this node runs. From then on it can be asked to stop the node. */
+    /**
+     * Acquires the agent lock and starts listening for requests to stop the node. Returns false if another agent is
+     * running for this node.
+     */
     public boolean begin(Path stateDirectory) throws IOException, InterruptedException {
         lock = AgentLock.take(stateDirectory, PATIENCE);
         if (lock.isEmpty()) {
@@ -67,7 +79,7 @@ public final class RunEnd implements AutoCloseable {
         try {
             door = Optional.of(StopDoor.open(stateDirectory, this::stop));
         } catch (IOException e) {
-            LOG.atWarn().log("'quorate-agent stop' will not reach this agent: {}", e.toString());
+            LOG.atWarn().log("could not listen for stop requests, so 'quorate-agent stop' will not reach this agent: {}", e.toString());
         }
         return true;
     }
@@ -77,29 +89,33 @@ public final class RunEnd implements AutoCloseable {
         asked.complete(null);
     }
 
-    /** Completes when the run is to end. */
+    /** Returns a future that completes when the agent is asked to stop. */
     public CompletableFuture<Void> asked() {
         return asked;
     }
 
-    /** The node is to be stopped, and not the agent alone. */
+    /** Returns the request to stop the whole node, or empty if there is none and at most the agent is to stop. */
     public Optional<StopOrder> order() {
         return order;
     }
 
-    /** @throws InterruptedException when the run is to end */
+    /**
+     * Sleeps for the given time.
+     *
+     * @throws InterruptedException if the agent is asked to stop
+     */
     public void rest(Duration pause) throws InterruptedException {
         try {
             asked.get(pause.toNanos(), TimeUnit.NANOSECONDS);
-            throw new InterruptedException("the agent is to end");
+            throw new InterruptedException("the agent was asked to stop");
         } catch (TimeoutException goesOn) {
-            LOG.atTrace().log("nobody wants the agent to end");
+            LOG.atTrace().log("no stop was requested during the wait");
         } catch (ExecutionException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    /** The agent has ended. */
+    /** Records that the agent has stopped, so that the shutdown hook can exit with the given code. */
     public void over(AgentExit code) {
         exit = code;
         isOver.countDown();

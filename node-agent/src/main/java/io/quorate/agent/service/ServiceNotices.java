@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the service manager how this process is, if it wants to know (systemd's sd_notify(3)). Thread-safe, and never waits: what could not
- * be sent is sent together with what is told next.
+ * Reports the state of this process to the service manager, if one is listening (systemd's sd_notify(3)). This class is
+ * thread-safe and never blocks. A notification that could not be sent is included in the next one.
  */
 public final class ServiceNotices implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceNotices.class);
@@ -37,7 +37,11 @@ public final class ServiceNotices implements AutoCloseable {
         this.address = address;
     }
 
-    /** @param environment without {@code NOTIFY_SOCKET} nobody wants to know */
+    /**
+     * Creates the notifier from the process environment.
+     *
+     * @param environment the environment variables; without {@code NOTIFY_SOCKET}, no notifications are sent
+     */
     public static ServiceNotices of(Map<String, String> environment) {
         String socket = environment.getOrDefault(VARIABLE, "");
         if (socket.isEmpty()) {
@@ -46,7 +50,7 @@ public final class ServiceNotices implements AutoCloseable {
         try {
             return new ServiceNotices(Optional.of(addressOf(socket)));
         } catch (SocketException e) {
-            LOG.atWarn().log("{}='{}': {}; the service manager is told nothing", VARIABLE, socket, e.getMessage());
+            LOG.atWarn().log("invalid value for {} ('{}'): {}; the service manager will not be notified", VARIABLE, socket, e.getMessage());
             return new ServiceNotices(Optional.empty());
         }
     }
@@ -58,22 +62,22 @@ public final class ServiceNotices implements AutoCloseable {
         if (socket.startsWith("/")) {
             return AFUNIXSocketAddress.of(Path.of(socket));
         }
-        throw new SocketException("allowed are a path, and a name that begins with @");
+        throw new SocketException("expected an absolute path, or a name that starts with @");
     }
 
-    /** The start may take this long. */
+    /** Reports that the agent is starting, and extends the start timeout by the given time. */
     public synchronized void starting(Duration longest) {
         extend(longest);
         status("starting");
     }
 
-    /** The service counts as started. */
+    /** Reports that the service has started. */
     public synchronized void ready() {
         unsent.put("READY", "1");
         send();
     }
 
-    /** What the node is, for people; sent when it has changed. */
+    /** Sets the status line that the service manager shows. It is sent only if it has changed. */
     public synchronized void status(String status) {
         if (!status.equals(lastStatus)) {
             lastStatus = status;
@@ -82,7 +86,7 @@ public final class ServiceNotices implements AutoCloseable {
         send();
     }
 
-    /** The end has begun, and may take this long. */
+    /** Reports that the shutdown has begun, and extends the stop timeout by the given time. */
     public synchronized void stopping(Duration longest) {
         unsent.put("STOPPING", "1");
         extend(longest);
@@ -112,7 +116,7 @@ public final class ServiceNotices implements AutoCloseable {
             hasFailed = true;
             if (!isFailureTold) {
                 isFailureTold = true;
-                LOG.atWarn().log("the service manager could not be told how the agent is: {}", e.toString());
+                LOG.atWarn().log("could not send the agent's status to the service manager: {}", e.toString());
             }
         }
     }

@@ -6,18 +6,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The library with native code that sessions over PostgreSQL's socket need, from the distribution. junixsocket would unpack it into /tmp at every
- * start, and hardened hosts run nothing from there.
+ * Makes junixsocket load its native library from the Quorate distribution. The library is needed for sessions over
+ * PostgreSQL's Unix socket. By default it would be unpacked into /tmp at every start, and hardened hosts do not allow
+ * executing code from there.
  */
 public final class ShippedLibraries {
-    /** The property that names the directory of the distribution. */
+    /** The system property that names the directory of the Quorate distribution. */
     public static final String HOME = "quorate.home";
 
     private static final String LIBRARY = "org.newsclub.net.unix.library.override";
 
     private ShippedLibraries() {}
 
-    /** Where there is none, as in tests, it is unpacked. */
+    /**
+     * Selects the native library in the distribution. If there is none, as in tests, junixsocket unpacks its own copy.
+     */
     public static void use(Path home) {
         Path directory = home.resolve("lib/" + System.getProperty("os.arch") + "-Linux-clang/jni");
         if (!Files.isDirectory(directory)) {
@@ -27,11 +30,11 @@ public final class ShippedLibraries {
             libraries.forEach(library ->
                     System.setProperty(LIBRARY, library.toAbsolutePath().toString()));
         } catch (IOException e) {
-            throw new IllegalStateException(directory + " cannot be read", e);
+            throw new IllegalStateException("could not read directory \"" + directory + "\"", e);
         }
     }
 
-    /** The guard's program. */
+    /** Returns the path of the guard script. */
     public static Path guardScript() {
         return Path.of(System.getProperty(HOME, "."), "libexec", "guard.sh");
     }

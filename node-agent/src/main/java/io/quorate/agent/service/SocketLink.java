@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A link to PostgreSQL's socket where the system's {@code psql} looks for one. It lets nobody else in: the socket stays in its private
- * directory. It stays when the agent ends, because PostgreSQL may go on; a server that wants the name later replaces it by itself.
+ * Maintains a symbolic link to PostgreSQL's socket in the directory where the system's {@code psql} expects it. This
+ * grants no additional access, because the socket stays in its private directory. The link remains when the agent
+ * exits, because PostgreSQL may keep running. A server that needs the name later replaces the link itself.
  */
 public final class SocketLink implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SocketLink.class);
@@ -29,7 +30,7 @@ public final class SocketLink implements AutoCloseable {
         this.link = directory.resolve(socket.getFileName());
     }
 
-    /** Empty where the environment names no directory for it. */
+    /** Starts maintaining the link, or returns empty if the environment specifies no directory for it. */
     public static Optional<SocketLink> start(Path socket, Map<String, String> environment) {
         String directory = environment.getOrDefault(VARIABLE, "");
         if (directory.isEmpty()) {
@@ -40,7 +41,9 @@ public final class SocketLink implements AutoCloseable {
         return Optional.of(started);
     }
 
-    /** Again and again: a server that is to be adopted has the name until its owner stops it. */
+    /**
+     * Checks the link periodically, because a server that is to be adopted occupies the name until its owner stops it.
+     */
     private void keep() {
         try {
             while (true) {
@@ -57,7 +60,7 @@ public final class SocketLink implements AutoCloseable {
             return;
         }
         try {
-            // One that leads nowhere, such as into a former state directory.
+            // Remove a dangling link, such as one into a previous state directory.
             if (Files.isSymbolicLink(link)) {
                 Files.delete(link);
             }
@@ -65,7 +68,7 @@ public final class SocketLink implements AutoCloseable {
         } catch (IOException e) {
             if (!isFailureTold) {
                 isFailureTold = true;
-                LOG.atInfo().log("{} cannot be made ({}): psql needs -h {}", link, e.toString(), socket.getParent());
+                LOG.atInfo().log("could not create symbolic link {} ({}): run psql with -h {}", link, e.toString(), socket.getParent());
             }
         }
     }

@@ -13,10 +13,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the agent that runs on this machine to stop its node, and waits for the end. */
+/** Asks the agent on this machine to stop its node, and waits until the agent has exited. */
 public final class StopCall {
     private static final Logger LOG = LoggerFactory.getLogger(StopCall.class);
-    /** For all that comes before and after the orderly end of PostgreSQL. */
+    /** The time allowed for the steps before and after the clean shutdown of PostgreSQL. */
     private static final Duration BESIDES = Duration.ofSeconds(60);
 
     private static final Duration LOOK = Duration.ofMillis(20);
@@ -28,20 +28,22 @@ public final class StopCall {
         this.socket = StopDoor.in(stateDirectory);
     }
 
-    /** What came of it. */
+    /** The result of a stop request. */
     public enum Outcome {
-        /** No agent listens. */
+        /** No agent is listening on the socket. */
         NO_AGENT,
-        /** It listened, and ended on the way: what runs is not known. */
+        /** The agent accepted the request but exited before completing it, so it is unknown what is still running. */
         BROKEN_OFF,
         STOPPED,
-        /** The reason has been told. */
+        /** The stop failed, and the reason has been reported. */
         FAILED
     }
 
     /**
-     * @param limit for PostgreSQL to end in order
-     * @param tell gets what happens, line by line
+     * Sends the stop request and waits for its outcome.
+     *
+     * @param limit the time limit for the clean shutdown of PostgreSQL
+     * @param tell receives progress messages, line by line
      */
     public Outcome ask(StopLimit limit, Consumer<String> tell) throws InterruptedException {
         Outcome withoutAnswer = Outcome.NO_AGENT;
@@ -62,10 +64,10 @@ public final class StopCall {
                 line = agent.next(limit.time().plus(BESIDES));
             }
         } catch (SocketTimeoutException silent) {
-            tell.accept("the agent does not answer: if its log tells nothing, kill it, and repeat this");
+            tell.accept("the agent does not respond: if the agent log shows no reason, kill the agent and repeat this command");
             return Outcome.FAILED;
         } catch (IOException notThere) {
-            LOG.atDebug().setCause(notThere).log("no agent answers on {}", socket);
+            LOG.atDebug().setCause(notThere).log("could not connect to an agent on socket {}", socket);
         }
         return withoutAnswer;
     }
@@ -75,10 +77,10 @@ public final class StopCall {
         long start = System.nanoTime();
         while (agent.filter(ProcessHandle::isAlive).isPresent()) {
             if (System.nanoTime() - start > PROCESS_END.toNanos()) {
-                tell.accept("PostgreSQL and the guards have ended, the agent has not: process " + pid);
+                tell.accept("PostgreSQL and the guards have stopped, but the agent is still running as process " + pid);
                 return Outcome.FAILED;
             }
-            // Java's own wait for a process that is no child looks every 5 s.
+            // Poll, because the JDK checks only every 5 s whether a process that is not a child has exited.
             TimeUnit.MILLISECONDS.sleep(LOOK.toMillis());
         }
         return Outcome.STOPPED;

@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where people on this machine have the agent stop its node: a Unix socket in the state directory, on which the operating system tells who
- * asks. Runs the thread {@code stop-door}. A request is a line with a number of seconds, the answer is that of {@link StopOrder}.
+ * Accepts local requests to stop the node, on the thread {@code stop-door}. It listens on a Unix socket in the state
+ * directory, where the operating system identifies the caller. A request is one line with a number of seconds, and
+ * {@link StopOrder} defines the response.
  */
 public final class StopDoor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StopDoor.class);
@@ -45,9 +46,10 @@ public final class StopDoor implements AutoCloseable {
     }
 
     /**
-     * To be called by who has the {@link AgentLock}: a socket that is there was left by an agent that was killed.
+     * Starts listening. The caller must hold the {@link AgentLock}, so an existing socket file is a leftover of an
+     * agent that was killed.
      *
-     * @param asked is told of the first request; others wait for the same
+     * @param asked receives the first request; later callers wait for the same stop
      */
     public static StopDoor open(Path stateDirectory, Consumer<StopOrder> asked) throws IOException {
         Path path = in(stateDirectory);
@@ -73,7 +75,7 @@ public final class StopDoor implements AutoCloseable {
             } catch (ClosedChannelException closed) {
                 return;
             } catch (IOException e) {
-                LOG.atWarn().setCause(e).log("a request to stop this node was not understood");
+                LOG.atWarn().setCause(e).log("could not read a request to stop this node");
             }
         }
     }
@@ -83,15 +85,14 @@ public final class StopDoor implements AutoCloseable {
                 channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
         TimedLines lines = new TimedLines(channel);
         if (!caller.equals(self) && !caller.getName().equals(ROOT)) {
-            lines.write(StopOrder.FAILED + "only " + self.getName() + " and root may stop this node, not "
-                    + caller.getName());
+            lines.write(StopOrder.FAILED + "user " + caller.getName() + " may not stop this node: only " + self.getName() + " and root may");
             lines.close();
             return;
         }
         Optional<StopLimit> limit = lines.next(LONGEST_REQUEST).flatMap(StopDoor::limitIn);
         if (limit.isEmpty()) {
             lines.close();
-            throw new IOException("no number of seconds was given");
+            throw new IOException("the stop request does not contain a timeout in seconds");
         }
         boolean isFirst = order.isEmpty();
         StopOrder joined = order.orElseGet(() -> new StopOrder(limit.get()));
@@ -102,7 +103,10 @@ public final class StopDoor implements AutoCloseable {
         }
     }
 
-    /** A leading zero marks a limit on the time without progress. Older agents accept only digits, and read it as a fixed limit. */
+    /**
+     * Formats a stop request. A leading zero marks a limit on the time without progress. Older agents accept only
+     * digits, and read it as a fixed limit.
+     */
     static String request(StopLimit limit) {
         return (limit.isFixed() ? "" : "0") + limit.time().toSeconds();
     }
@@ -113,7 +117,7 @@ public final class StopDoor implements AutoCloseable {
                 .map(digits -> new StopLimit(Duration.ofSeconds(Long.parseLong(digits)), !digits.startsWith("0")));
     }
 
-    /** Nobody can ask any more; those who have are told on. */
+    /** Stops accepting requests. Callers that are already connected continue to receive progress messages. */
     @Override
     public void close() throws IOException {
         socket.close();

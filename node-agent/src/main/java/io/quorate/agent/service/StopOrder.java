@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Somebody has the whole node stopped: PostgreSQL, guards and agent. All who ask for it are told what has happened so far, and what happens
- * next. Thread-safe.
+ * A request to stop the whole node: PostgreSQL, the guards and the agent. Every caller that joins the request receives
+ * all earlier and all further progress messages. This class is thread-safe.
  */
 public final class StopOrder {
     static final String NEWS = "- ";
@@ -26,7 +26,7 @@ public final class StopOrder {
         this.limit = limit;
     }
 
-    /** How long PostgreSQL may take to end in order. */
+    /** Returns the time limit for the clean shutdown of PostgreSQL. */
     public StopLimit limit() {
         return limit;
     }
@@ -36,26 +36,30 @@ public final class StopOrder {
         return told.size();
     }
 
-    /** One more who waits for the end. */
+    /** Adds a caller that waits for the stop, and sends it the earlier messages. */
     synchronized void join(TimedLines caller) {
         callers.add(caller);
         told.forEach(line -> write(caller, line));
     }
 
-    /** For people, half a sentence. */
+    /** Logs a short progress message and sends it to the callers. */
     public void tell(String news) {
         LOG.atInfo().log("stopping the node: {}", news);
         say(NEWS + news);
     }
 
-    /** Nothing runs any more but this process, which is about to end. */
+    /** Reports that everything has stopped except this process, which is about to exit. */
     public void done() {
         say(DONE + ProcessHandle.current().pid());
     }
 
-    /** @param reason what is left, and what helps */
+    /**
+     * Reports that the stop has failed.
+     *
+     * @param reason describes what is still running and what the operator can do
+     */
     public void failed(String reason) {
-        LOG.atError().addKeyValue("reason", reason).log("the node could not be stopped");
+        LOG.atError().addKeyValue("reason", reason).log("could not stop the node");
         say(FAILED + reason);
     }
 
@@ -64,12 +68,12 @@ public final class StopOrder {
         callers.forEach(caller -> write(caller, line));
     }
 
-    /** Whoever has gone away needs no answer: the stop goes on without him. */
+    /** Writes a line to one caller. If the caller has disconnected, the stop continues regardless. */
     private static void write(TimedLines caller, String line) {
         try {
             caller.write(line);
         } catch (IOException gone) {
-            LOG.atDebug().setCause(gone).log("who asked for the stop is told no more");
+            LOG.atDebug().setCause(gone).log("could not send progress to the client that requested the stop");
         }
     }
 }

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 
 /** Waits for the control loop to stop PostgreSQL, and reports the progress to the caller and to systemd so that both keep waiting. */
 public final class StopWait {
-    /** For the steps before and after the shutdown of PostgreSQL. */
+    /** The time allowed for the steps before and after the shutdown of PostgreSQL. */
     private static final Duration OTHER_STEPS = Duration.ofSeconds(40);
 
     private static final Duration SYSTEMD_RESERVE = Duration.ofMinutes(2);

@@ -11,7 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A connection that carries lines of text, and on which nobody waits for ever. Read by one thread, written by one at a time. */
+/**
+ * A line-based text connection on which no operation blocks indefinitely. One thread may read, and one thread at a time
+ * may write.
+ */
 final class TimedLines implements AutoCloseable {
     private static final int LONGEST = 8192;
 
@@ -19,7 +22,7 @@ final class TimedLines implements AutoCloseable {
     private final Selector selector;
     private final ByteBuffer received = ByteBuffer.allocate(LONGEST).flip();
 
-    /** Closes the connection with itself, also when this fails. */
+    /** Takes ownership of the channel, which is closed with this object or if the constructor fails. */
     TimedLines(SocketChannel channel) throws IOException {
         this.channel = channel;
         try {
@@ -33,9 +36,9 @@ final class TimedLines implements AutoCloseable {
     }
 
     /**
-     * The next line, without its end; empty when the other side has closed the connection.
+     * Returns the next line without its terminator, or empty if the peer has closed the connection.
      *
-     * @throws SocketTimeoutException when none has come in this time
+     * @throws SocketTimeoutException if no line arrives within the limit
      */
     Optional<String> next(Duration limit) throws IOException {
         long start = System.nanoTime();
@@ -55,10 +58,10 @@ final class TimedLines implements AutoCloseable {
         throw new IOException("a line is longer than " + LONGEST + " bytes");
     }
 
-    /** False at the end of the stream. */
+    /** Reads more data into the buffer, and returns false at the end of the stream. */
     private boolean receive(long millis) throws IOException {
         if (millis <= 0) {
-            throw new SocketTimeoutException("no line has come in time");
+            throw new SocketTimeoutException("timed out waiting for a line");
         }
         selector.select(millis);
         selector.selectedKeys().clear();
@@ -68,12 +71,16 @@ final class TimedLines implements AutoCloseable {
         return length >= 0;
     }
 
-    /** @throws IOException also when the other side does not read */
+    /**
+     * Writes one line without blocking.
+     *
+     * @throws IOException if the write fails, or if the peer is not reading and the socket buffer is full
+     */
     void write(String line) throws IOException {
         ByteBuffer bytes = StandardCharsets.UTF_8.encode(line.replace('\n', ' ') + "\n");
         channel.write(bytes);
         if (bytes.hasRemaining()) {
-            throw new IOException("the other side does not read");
+            throw new IOException("could not write a line: the peer is not reading");
         }
     }
 

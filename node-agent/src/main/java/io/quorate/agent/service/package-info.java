@@ -1,6 +1,6 @@
 /**
- * The agent's process as this machine knows it: one for each node, which can be asked to stop the node, and which tells the service manager
- * how it is.
+ * Integrates the agent process with its machine: allows only one agent per node, accepts requests to stop the node, and
+ * reports the agent's state to the service manager.
  */
 @NullMarked
 package io.quorate.agent.service;

@@ -35,13 +35,14 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Brings the settings that are the same on all nodes to this node's server, beside all operations: by files that every start reads, and a
- * reload. What the server does not take, or lets nobody in with, is taken back, and told.
+ * Applies the cluster-wide settings to this node's server, concurrently with all operations, by writing files that
+ * every start reads and reloading. Settings that the server rejects, or that prevent all logins, are rolled back and
+ * reported.
  */
 public final class NodeSettings {
     private static final Duration POLL = Duration.ofMillis(20);
     private static final Duration ENTRANCE = Duration.ofSeconds(1);
-    /** A server under load may be slow once, and its settings are not to blame. */
+    /** The number of login attempts. A server under load may be slow once without its settings being at fault. */
     private static final int ENTRANCES = 3;
 
     private static final String TOPIC = "settings";
@@ -51,7 +52,12 @@ public final class NodeSettings {
     private final PermanentSlots slots;
     private final SettingsInstallation files;
 
-    /** @param areDataOthers what stands in the place of this node's data is not the cluster's, and not to be changed */
+    /**
+     * Creates the component for this node's server.
+     *
+     * @param areDataOthers returns true if the data directory holds data that does not belong to the cluster and must
+     *     not be changed
+     */
     public NodeSettings(ServerContext on, BooleanSupplier areDataOthers) {
         this.on = on;
         this.areDataOthers = areDataOthers;
@@ -60,9 +66,10 @@ public final class NodeSettings {
     }
 
     /**
-     * What nobody may set for all nodes, whatever PostgreSQL says of it: sentences with the reason. Pure.
+     * Returns a message for each cluster-wide setting that Quorate rejects even if PostgreSQL would accept it. This
+     * method has no side effects.
      *
-     * @param standbys how many other nodes stream from a primary
+     * @param standbys the number of other nodes that stream from a primary
      */
     public static List<String> refusals(PostgresSettings settings, int standbys) {
         List<String> refusals = new ArrayList<>(SettingsRules.refusals(settings, standbys));
@@ -71,28 +78,34 @@ public final class NodeSettings {
         return refusals;
     }
 
-    /** Looks after the slots that every next primary has, too: {@link PermanentSlots#keep}. */
+    /** Reconciles the replication slots that survive a failover. See {@link PermanentSlots#keep}. */
     public List<String> keepSlots(SettingsVersion version, Optional<Upstream> primary, Duration limit)
             throws IOException {
         return slots.keep(version, primary, limit);
     }
 
-    /** What a standby's replay waits for, because its primary has been given more: {@link StarvedReplay#lacking}. */
+    /**
+     * Returns the parameters for which a standby's replay is paused, because the primary has higher values. See
+     * {@link StarvedReplay#lacking}.
+     */
     public Map<String, String> lackingForReplay(Duration limit) throws IOException, InterruptedException {
         return new StarvedReplay(on).lacking(limit);
     }
 
-    /** Has such a server end, so that it is started with enough: {@link StarvedReplay#end}. */
+    /**
+     * Shuts down a standby whose replay is paused, so that it is restarted with sufficient values. See
+     * {@link StarvedReplay#end}.
+     */
     public void endStarvedReplay(Map<String, String> lacking, Duration limit) {
         new StarvedReplay(on).end(lacking, limit);
     }
 
-    /** The version that this node's files have; 0 before the first. */
+    /** Returns the settings version in this node's files, or 0 if none has been installed. */
     public long version() throws IOException {
         return files.version();
     }
 
-    /** Whether a session that begins now has what stands in this node's files. */
+    /** Returns true if the session has the settings that are in this node's files. */
     private boolean isInForce(ServerSession session) throws IOException, SQLException {
         String digest = session.rows("SELECT current_setting('" + SettingsText.DIGEST + "', true)")
                 .get(0)
@@ -103,17 +116,18 @@ public final class NodeSettings {
     }
 
     /**
-     * What speaks against settings, as sentences; none when this node's server would take them. Changes nothing. Blocks. Only new lines for
-     * clients need a server that runs: one that parameters keep down is helped by others.
+     * Returns a message for each problem with the settings, or an empty list if this node's server would accept them.
+     * This method blocks and changes nothing. A running server is needed only for new pg_hba.conf rules, so that
+     * parameters that keep a server down can still be corrected.
      *
-     * @throws IOException when it cannot be found out; the message is for people
+     * @throws IOException if the settings cannot be validated; the message is meant for the operator
      */
     public List<String> problems(PostgresSettings settings, Duration limit) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(limit);
         try {
             List<String> problems = new ArrayList<>(new SettingsTrial(on).problems(settings, deadline));
             if (problems.isEmpty() && lacksLogicalWal(settings, deadline)) {
-                problems.add("wal_level=logical is not in force yet: restart before you add a logical slot");
+                problems.add("wal_level=logical is not in effect yet; restart the cluster before adding a logical replication slot");
             }
             problems.addAll(toldByServer(settings, deadline));
             problems.addAll(new ServerBackups(on).obstacles(settings, deadline));
@@ -144,7 +158,10 @@ public final class NodeSettings {
         return problems;
     }
 
-    /** For the first logical slot. A node that was away while the others got theirs takes what is recorded. */
+    /**
+     * Returns true if the first logical slot is being added while wal_level is not yet logical. A node that was offline
+     * when the other nodes got their slots accepts what is recorded.
+     */
     private boolean lacksLogicalWal(PostgresSettings settings, Deadline deadline)
             throws OperationFailed, InterruptedException {
         return settings.hasLogicalSlots()
@@ -157,10 +174,10 @@ public final class NodeSettings {
     }
 
     /**
-     * Brings this version into force, as far as it can be without a restart. Of a server that is down only the files are written. Cheap
-     * when nothing has changed. Blocks.
+     * Puts this settings version into effect, as far as possible without a restart. If the server is down, only the
+     * files are written. This method blocks, but is cheap when nothing has changed.
      *
-     * @throws IOException when that is not possible now; to be tried again
+     * @throws IOException if that is not possible now; the caller should retry
      */
     public void apply(SettingsVersion version, Duration limit) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(limit);
@@ -170,21 +187,22 @@ public final class NodeSettings {
             try (ServerSession session = on.sessions().open(deadline)) {
                 bringInForce(session, version, before, problems, deadline);
             } catch (SQLException isDown) {
-                // Its next start reads the files.
+                // The server reads the files at its next start.
             }
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);
         }
         on.shared()
                 .refusal(SettingsText.of(version))
-                .ifPresent(reason -> problems.add("version " + version.number()
-                        + " of the cluster's settings is not in force here: " + reason
-                        + "; correct it with 'clusterctl settings'"));
+                .ifPresent(reason -> problems.add("version " + version.number() + " of the cluster-wide settings is not in effect on this node: " + reason + "; correct it with 'clusterctl settings'"));
         on.userFiles().missingLines(version.settings()).ifPresent(problems::add);
         on.problems().report(TOPIC, ProblemCode.SETTINGS_NOT_APPLIED, problems);
     }
 
-    /** The cluster has recorded this version: a start that comes before {@link #apply} is to have it. Never blocks. */
+    /**
+     * Remembers the version that the cluster has recorded, so that a server start before {@link #apply} uses it. Never
+     * blocks.
+     */
     public void recorded(SettingsVersion version) {
         on.shared().recorded(version);
     }
@@ -198,7 +216,7 @@ public final class NodeSettings {
             takeBackWhatLetsNobodyIn(session, before, deadline);
             new ServedTls(on).noticeOff(session);
         }
-        // Somebody may have moved the directory away under the server, or put another one there.
+        // The data directory may have been moved or replaced while the server was running.
         if (!areDataOthers.getAsBoolean()
                 && DataDirectoryLook.majorVersion(on.files().data()).isPresent()) {
             boolean unused = on.writer().writeChanged(on.files().settingsCopy(), SettingsCopy.text(version.settings()));
@@ -214,7 +232,10 @@ public final class NodeSettings {
         }
     }
 
-    /** Such as a library for every session that is not there. The agent gets in without it, and nobody else would. */
+    /**
+     * Rolls back settings that prevent all logins, such as a missing session library. The agent's own sessions do not
+     * load such a library, but all others would fail.
+     */
     private void takeBackWhatLetsNobodyIn(ServerSession session, String before, Deadline deadline)
             throws IOException, SQLException, InterruptedException {
         Optional<String> obstacle = obstacle();
@@ -225,13 +246,13 @@ public final class NodeSettings {
         on.shared().put(before);
         reload(session, deadline);
         if (obstacle().isEmpty()) {
-            on.shared().refuse(tried, "no session could begin: " + obstacle.get());
+            on.shared().refuse(tried, "could not open a session: " + obstacle.get());
         } else {
             on.shared().put(tried);
         }
     }
 
-    /** What keeps a new session out; empty when one gets in. */
+    /** Returns the error that prevents new sessions, or empty if a login succeeds. */
     private Optional<String> obstacle() {
         Optional<String> obstacle = enter();
         for (int i = 1; i < ENTRANCES && obstacle.isPresent(); i++) {

@@ -8,11 +8,15 @@ import io.quorate.consensus.model.PauseState;
 import java.util.Optional;
 
 /**
- * When a standby that has to be started again may be: one after another, so that the primary's commits find somebody to wait for. Each
- * counts its own looks; nobody asks the others. Not thread-safe.
+ * Decides when a standby that needs a restart may restart. Standbys restart one after another, so that commits on the
+ * primary always have a synchronous standby. Each standby counts its own checks and does not coordinate with the
+ * others. Not thread-safe.
  */
 final class RestartTurn {
-    /** More than a restart takes, and than the standbys' looks lie apart. */
+    /**
+     * The number of checks allowed for each standby. They take longer than a restart plus the offset between the
+     * standbys' checks.
+     */
     private static final int LOOKS_FOR_EACH = 2;
 
     private final NodeId self;
@@ -22,7 +26,10 @@ final class RestartTurn {
         this.self = self;
     }
 
-    /** At each look. A paused cluster would not start it again, nor would a node in maintenance. */
+    /**
+     * Counts one check, and returns true if this standby may restart now. Returns false while the cluster is paused or
+     * this node is in maintenance, because the server would not be started again.
+     */
     boolean hasCome(ClusterState state, boolean isNeeded) {
         if (!isNeeded || state.pause().kind() != PauseState.Kind.RUNNING || state.isInMaintenance(self)) {
             looks = 0;
@@ -32,7 +39,10 @@ final class RestartTurn {
         return looks > LOOKS_FOR_EACH * standbysBefore(state);
     }
 
-    /** None while there is no primary: nobody waits for a standby then, and one has to take over. */
+    /**
+     * Returns the number of standbys that restart before this one. Without a primary the result is 0, because no commit
+     * waits for a standby then, and one standby must take over.
+     */
     private long standbysBefore(ClusterState state) {
         Optional<NodeId> holder = state.lease().map(Lease::holder);
         return state.members().values().stream()

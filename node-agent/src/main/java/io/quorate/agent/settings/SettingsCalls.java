@@ -28,7 +28,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/** PostgreSQL's settings on all nodes, as operators change them. Answered by the coordinator; never blocks. */
+/**
+ * Handles the API calls that change the cluster-wide PostgreSQL settings. Only the coordinator accepts a change. The
+ * methods never block.
+ */
 public final class SettingsCalls {
     private final ClusterViews views;
     private final OperatorCommands commands;
@@ -96,7 +99,10 @@ public final class SettingsCalls {
         }
     }
 
-    /** Completes with what to know of nodes that could not be asked; fails with what a server does not take. */
+    /**
+     * Validates the settings on every server. The future completes with a note for each node that could not be reached,
+     * and fails if any server rejects the settings.
+     */
     private CompletableFuture<List<String>> tried(List<NodeId> servers, TrySettingsRequest trial) {
         Map<String, Set<NodeId>> problems = new TreeMap<>();
         List<String> notes = new ArrayList<>();
@@ -109,7 +115,7 @@ public final class SettingsCalls {
                                 .forEach(problem -> problems.computeIfAbsent(problem, unused -> new TreeSet<>())
                                         .add(server));
                     } else {
-                        notes.add(server + " could not try them, and will when it runs");
+                        notes.add(server + " could not validate the settings now, and will do so when it is running");
                     }
                 }
                 return server;
@@ -118,10 +124,10 @@ public final class SettingsCalls {
         return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
                 .thenApply(unused -> {
                     refuse(problems.entrySet().stream()
-                            .map(each -> each.getKey() + " (says " + Wording.list(each.getValue()) + ")")
+                            .map(each -> each.getKey() + " (reported by " + Wording.list(each.getValue()) + ")")
                             .toList());
                     if (notes.size() == servers.size()) {
-                        throw Refusals.refused("no node's PostgreSQL could try them");
+                        throw Refusals.refused("could not validate the settings: no node's PostgreSQL server was available");
                     }
                     return notes;
                 });

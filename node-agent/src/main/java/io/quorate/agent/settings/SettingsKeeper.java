@@ -22,17 +22,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node's PostgreSQL at the settings that the cluster has recorded, and has it try those that somebody proposes. All on the
- * thread {@code settings}: no decision waits for it, and it waits for none.
+ * Applies the cluster-wide settings to this node's PostgreSQL, and validates proposed settings against it. Everything
+ * runs on the thread {@code settings}, independently of the control loop: neither waits for the other.
  */
 public final class SettingsKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsKeeper.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration LIMIT = Duration.ofSeconds(5);
-    /** Also of one that has to wait for the thread. */
+    /** The timeout for validating proposed settings, including the time spent waiting for the thread. */
     private static final Duration LONGEST_TRIAL = LIMIT.plusSeconds(1);
 
-    /** A log that is catching up tells the past; after a recovery of the quorum an older version may hold for good. */
+    /**
+     * The number of checks for which an older settings version is ignored. A Raft log that is catching up shows
+     * outdated versions briefly, but after a quorum recovery an older version may be permanent.
+     */
     private static final int LOOKS_AT_OLDER = 3;
 
     private final NodeId self;
@@ -50,7 +53,11 @@ public final class SettingsKeeper implements AutoCloseable {
         this.turn = new RestartTurn(self);
     }
 
-    /** @param settings empty on a witness */
+    /**
+     * Starts the reconciler.
+     *
+     * @param settings the server's settings; empty on a witness
+     */
     public static SettingsKeeper start(NodeId self, ClusterLog log, Optional<NodeSettings> settings) {
         SettingsKeeper keeper = new SettingsKeeper(self, log, settings);
         if (settings.isPresent()) {
@@ -84,7 +91,10 @@ public final class SettingsKeeper implements AutoCloseable {
         return true;
     }
 
-    /** The rules start it again. */
+    /**
+     * Stops a standby whose recovery is paused because its parameters are lower than the primary's. The control loop
+     * then starts it again.
+     */
     private void endStarved(NodeSettings target, ClusterState state) throws IOException, InterruptedException {
         Map<String, String> lacking = target.lackingForReplay(LIMIT);
         if (turn.hasCome(state, !lacking.isEmpty())) {
@@ -94,7 +104,7 @@ public final class SettingsKeeper implements AutoCloseable {
 
     private void apply(NodeSettings target, SettingsVersion version) throws IOException, InterruptedException {
         if (version.number() == 0 && target.version() == 0) {
-            // Nobody has set anything: this node's files are its owner's affair.
+            // No cluster-wide settings were ever recorded, so this node's configuration files are left to the operator.
             return;
         }
         looksAtOlder = version.number() < target.version() ? looksAtOlder + 1 : 0;
@@ -104,10 +114,13 @@ public final class SettingsKeeper implements AutoCloseable {
     }
 
     private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("PostgreSQL's settings cannot be looked after");
+        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not apply the cluster-wide settings");
     }
 
-    /** Fails when the server cannot be asked, or this is closed. */
+    /**
+     * Validates the proposed settings against this node's server. The future fails if the server cannot be queried, or
+     * this reconciler is closed.
+     */
     CompletableFuture<TrySettingsReply> tryHere(TrySettingsRequest request) {
         CompletableFuture<TrySettingsReply> answer = new CompletableFuture<>();
         boolean isTaken = task.execute(() -> {
@@ -118,7 +131,7 @@ public final class SettingsKeeper implements AutoCloseable {
                         request.getIdentLinesList(),
                         request.getSlotsList());
                 answer.complete(TrySettingsReply.newBuilder()
-                        .addAllProblems(settings.orElseThrow(() -> new IOException("a witness has no PostgreSQL"))
+                        .addAllProblems(settings.orElseThrow(() -> new IOException("a witness has no PostgreSQL server"))
                                 .problems(proposed, LIMIT))
                         .build());
             } catch (IOException | CodecException | RuntimeException e) {
@@ -129,9 +142,9 @@ public final class SettingsKeeper implements AutoCloseable {
             }
         });
         if (!isTaken) {
-            answer.completeExceptionally(new IOException("the agent leaves"));
+            answer.completeExceptionally(new IOException("the agent is shutting down"));
         }
-        // What waits for the thread when this is closed is never begun.
+        // A task that is still queued when the executor is shut down never runs, so a timeout is needed.
         return answer.orTimeout(LONGEST_TRIAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 

@@ -13,10 +13,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Has the nodes' servers try settings that are not in force. Never blocks.
+ * Asks the nodes' servers to validate settings that are not yet in effect. The methods never block.
  *
- * @param channels to the other agents; empty for who is not known
- * @param here tries them on this node's own server; fails when that cannot be asked
+ * @param channels returns the gRPC channel to another agent; empty for an unknown node
+ * @param here validates the settings on this node's own server; the future fails if that server is unavailable
  */
 public record SettingsTrials(
         NodeId self,
@@ -24,7 +24,7 @@ public record SettingsTrials(
         Function<TrySettingsRequest, CompletableFuture<TrySettingsReply>> here) {
     private static final Duration LIMIT = Duration.ofSeconds(6);
 
-    /** Fails when the node does not answer. */
+    /** Validates the settings on the given node. The future fails if the node does not respond. */
     CompletableFuture<TrySettingsReply> on(NodeId node, TrySettingsRequest request) {
         if (node.equals(self)) {
             return here.apply(request);
@@ -35,7 +35,7 @@ public record SettingsTrials(
                         channel -> ClusterServiceGrpc.newStub(channel)
                                 .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                                 .trySettings(request, new Receiver(answer)),
-                        () -> answer.completeExceptionally(new IllegalStateException("its address is not known")));
+                        () -> answer.completeExceptionally(new IllegalStateException("the node's address is unknown")));
         return answer;
     }
 
@@ -52,7 +52,7 @@ public record SettingsTrials(
 
         @Override
         public void onCompleted() {
-            answer.completeExceptionally(new IllegalStateException("it ended the call without an answer"));
+            answer.completeExceptionally(new IllegalStateException("the node closed the call without a response"));
         }
     }
 }

@@ -15,9 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The lines of pg_hba.conf and pg_ident.conf that are the same on all nodes, in the files of this one. */
+/** Validates the cluster-wide pg_hba.conf rules and pg_ident.conf mappings, and installs them in this node's files. */
 final class SharedLines {
-    /** Since version 15; what it says is of the file as it lies there. */
+    /** The view of pg_ident.conf, available since PostgreSQL 15. It shows the file as it currently is on disk. */
     private static final String IDENT_VIEW = "pg_ident_file_mappings";
 
     private final ServerContext on;
@@ -31,7 +31,7 @@ final class SharedLines {
                 && isIn(on.files().clientMaps(), settings.identLines());
     }
 
-    /** Sentences, in PostgreSQL's words. Changes nothing. */
+    /** Returns PostgreSQL's error messages for the rules and mappings that are not installed yet. Changes nothing. */
     List<String> problems(ServerSession session, PostgresSettings settings)
             throws IOException, SQLException, OperationFailed {
         List<String> problems = new ArrayList<>();
@@ -45,10 +45,10 @@ final class SharedLines {
     }
 
     /**
-     * What the server can read is there for its next reload, and for every start.
+     * Installs the rules and mappings that the server can parse, for its next reload and for every start.
      *
-     * @param problems takes what it cannot read
-     * @return true when something has changed and has to be reloaded
+     * @param problems receives a message for each line that the server cannot parse
+     * @return true if a reload is needed
      */
     boolean install(ServerSession session, PostgresSettings settings, List<String> problems)
             throws IOException, SQLException, OperationFailed {
@@ -70,10 +70,13 @@ final class SharedLines {
 
     private static void report(String file, List<String> unreadable, List<String> problems) {
         unreadable.forEach(
-                problem -> problems.add("the cluster's lines for " + file + " are not in force here: " + problem));
+                problem -> problems.add("the cluster-wide " + file + " entries are not in effect on this node: " + problem));
     }
 
-    /** With a line that it cannot read PostgreSQL would let nobody in by a map after a start, the agent neither. */
+    /**
+     * Installs the mappings, and restores the previous ones if the server cannot parse them. With an invalid line,
+     * PostgreSQL would ignore all mappings after a restart, including the agent's.
+     */
     private List<String> installMaps(ServerSession session, List<String> lines)
             throws IOException, SQLException, OperationFailed {
         List<String> problems = new ArrayList<>(identProblems(session, lines));
@@ -102,7 +105,7 @@ final class SharedLines {
         for (String line : lines) {
             Optional<IdentLine> parsed = IdentLine.parse(line);
             if (parsed.isEmpty()) {
-                problems.add("'" + line + "' is not understood");
+                problems.add("could not parse '" + line + "'");
             }
             for (String expression : parsed.map(IdentLine::expressions).orElse(List.of())) {
                 mistake(session, expression).ifPresent(mistake -> problems.add("'" + line + "': " + mistake));

@@ -18,7 +18,9 @@ import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** How the connections of this agent are protected, on both of its ports and towards the other agents. */
+/**
+ * Configures TLS or plaintext for this agent's connections, both on its two listening ports and to the other agents.
+ */
 public final class AgentTransport {
     static final String PROTOCOL = "TLSv1.3";
 
@@ -30,19 +32,21 @@ public final class AgentTransport {
 
     private record Tls(PeerTls peers, SslContext server, SslContext client, CallerGate gate) {}
 
-    /** Whoever reaches a port can do everything. */
+    /** Returns a transport without TLS or authentication. Any client that can reach a port has full access. */
     public static AgentTransport plaintext() {
         return new AgentTransport(Optional.empty());
     }
 
     /**
-     * @param dialsTls false while some of the other agents take plaintext only
-     * @param takesPlaintext whether a call or connection that begins now may do without TLS
+     * Returns a transport that uses TLS.
+     *
+     * @param dialsTls whether outgoing connections use TLS; false while some other agents accept only plaintext
+     * @param takesPlaintext returns whether a new call or connection may currently use plaintext
      */
     public static AgentTransport tls(
             NodeIdentity identity, String node, boolean dialsTls, BooleanSupplier takesPlaintext) {
         try {
-            // The JDK's own, and no native code in the process that fences PostgreSQL.
+            // Use the JDK's TLS provider, to keep native code out of the process that fences PostgreSQL.
             SslContext server = GrpcSslContexts.configure(SslContextBuilder.forServer(identity.key()), SslProvider.JDK)
                     .trustManager(identity.anyCaller())
                     .clientAuth(ClientAuth.OPTIONAL)
@@ -59,30 +63,37 @@ public final class AgentTransport {
                     client,
                     new CallerGate(identity.trust(), node, takesPlaintext, InstantSource.system()))));
         } catch (SSLException e) {
-            throw new IllegalStateException("every JDK speaks " + PROTOCOL, e);
+            throw new IllegalStateException(PROTOCOL + " must be available in every JDK", e);
         }
     }
 
-    /** For a server whose calls are answered by role. */
+    /** Adds TLS and role-based authorization to a gRPC server. */
     public NettyServerBuilder protect(NettyServerBuilder server) {
         return protect(server, Strangers.LONGEST);
     }
 
-    /** @param longest that a connection lasts whose other side does not show who it is */
+    /**
+     * Adds TLS and role-based authorization to a gRPC server.
+     *
+     * @param longest how long an unauthenticated connection may stay open
+     */
     NettyServerBuilder protect(NettyServerBuilder server, Duration longest) {
         return tls.map(own -> server.protocolNegotiator(new ApiDoor(own.server(), own.gate(), longest))
                         .intercept(own.gate()))
                 .orElse(server);
     }
 
-    /** For a connection to another agent. */
+    /** Configures TLS or plaintext for a connection to another agent. */
     public NettyChannelBuilder dial(NettyChannelBuilder channel) {
         return tls.filter(own -> own.peers().dialsTls())
                 .map(own -> channel.sslContext(own.client()))
                 .orElseGet(channel::usePlaintext);
     }
 
-    /** What a certificate was refused for, on this side of a connection that came to nothing; empty when that is not why. */
+    /**
+     * Returns the reason why this agent rejected the peer's certificate, or empty if the connection failed for another
+     * reason.
+     */
     public static Optional<String> refusalIn(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException) {
@@ -92,7 +103,7 @@ public final class AgentTransport {
         return Optional.empty();
     }
 
-    /** For the replicated log. */
+    /** Returns the TLS configuration for the Raft log, or empty for plaintext. */
     public Optional<PeerTls> ofLog() {
         return tls.map(Tls::peers);
     }

@@ -20,13 +20,16 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Takes TLS and plaintext on the agents' port, told apart by the first byte: who speaks plaintext where he must not is refused call by call,
- * in words that he can read ({@link CallerGate}). So whoever finishes a handshake is let in; who shows nothing that counts has to go after a while,
- * or when there are too many of them. That is time enough to be refused, or to join with an invitation. The Raft port has such a door, too
- * ({@code RaftDoor} in consensus), in the classes of Ratis's gRPC, which refuses certificates and plaintext itself.
+ * Accepts both TLS and plaintext on the API port, and distinguishes them by the first byte. A client that must not use
+ * plaintext is rejected per call, with a readable message ({@link CallerGate}). Every completed handshake is therefore
+ * accepted, but an unauthenticated connection is closed after a timeout, or when there are too many of them. That
+ * leaves enough time to receive a rejection, or to join with a join token.
+ *
+ * <p>The consensus module has a similar negotiator for the Raft port. It uses the gRPC classes bundled with Ratis, and
+ * rejects certificates and plaintext itself.
  */
 final class ApiDoor implements InternalProtocolNegotiator.ProtocolNegotiator {
-    /** The type of the first record of TLS. */
+    /** The content type of the first TLS record. */
     private static final byte HANDSHAKE = 0x16;
 
     private final Strangers strangers = new Strangers();
@@ -37,8 +40,10 @@ final class ApiDoor implements InternalProtocolNegotiator.ProtocolNegotiator {
             InternalProtocolNegotiators.serverPlaintext();
 
     /**
-     * @param gate knows who may stay
-     * @param longest that others may
+     * Creates the negotiator.
+     *
+     * @param gate decides which connections are authenticated and may stay open
+     * @param longest how long other connections may stay open
      */
     ApiDoor(SslContext context, CallerGate gate, Duration longest) {
         this.gate = gate;
@@ -62,8 +67,8 @@ final class ApiDoor implements InternalProtocolNegotiator.ProtocolNegotiator {
         plaintext.close();
     }
 
-    /** Stands in the place of the negotiation until it is known which one is meant. */
-    @SuppressWarnings("FutureReturnValueIgnored") // Listeners are told; nobody waits.
+    /** Waits for the first byte, and then replaces itself with the TLS or plaintext negotiation handler. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Results are handled by listeners, so the futures are not awaited.
     private final class FirstByte extends ByteToMessageDecoder {
         private final GrpcHttp2ConnectionHandler connection;
         private Optional<Object> beginning = Optional.empty();
@@ -82,7 +87,9 @@ final class ApiDoor implements InternalProtocolNegotiator.ProtocolNegotiator {
             channel.closeFuture().addListener(closed -> over(channel));
         }
 
-        /** gRPC says by an event that the negotiation begins; it is told to whoever will lead it. */
+        /**
+         * Saves the event with which gRPC starts the negotiation, so that it can be forwarded to the chosen handler.
+         */
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
             beginning = beginning.or(() -> Optional.of(event));

@@ -26,13 +26,13 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Stands before every call: who asks, and may he? It judges here and not in the handshake, because a session that is resumed has none, and
- * because a refusal of a handshake has no words.
+ * Authenticates and authorizes every gRPC call. The check is made here and not in the TLS handshake, because a resumed
+ * session has no full handshake, and because a failed handshake cannot carry an error message.
  */
 public final class CallerGate implements ServerInterceptor {
     private static final Context.Key<Caller> CALLER = Context.key("quorate-caller");
     private static final Context.Key<Invitation> INVITED_BY = Context.key("quorate-invited-by");
-    /** What an invited machine shows, which has no certificate yet. */
+    /** The header in which a joining machine, which has no certificate yet, presents its join token. */
     static final Metadata.Key<String> INVITATION =
             Metadata.Key.of("quorate-invitation", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -46,8 +46,10 @@ public final class CallerGate implements ServerInterceptor {
     private final InstantSource clock;
 
     /**
-     * @param node this one, for messages
-     * @param takesPlaintext whether callers without TLS may do everything, as before a cluster has any
+     * Creates the interceptor.
+     *
+     * @param node the name of this node, for messages
+     * @param takesPlaintext returns whether plaintext callers have full access, as they do before a cluster uses TLS
      */
     CallerGate(Trust trust, String node, BooleanSupplier takesPlaintext, InstantSource clock) {
         this.trust = trust;
@@ -56,22 +58,29 @@ public final class CallerGate implements ServerInterceptor {
         this.clock = clock;
     }
 
-    /** Who made the call that is being answered on this thread; empty where nobody has to say. */
+    /**
+     * Returns the caller of the call that the current thread is handling, or empty if no authentication was required.
+     */
     public static Optional<Caller> caller() {
         return Optional.ofNullable(CALLER.get());
     }
 
-    /** What the machine has shown that made the call which is being answered on this thread; empty where somebody else did. */
+    /**
+     * Returns the join token of the call that the current thread is handling, or empty if the caller did not use one.
+     */
     public static Optional<Invitation> invitation() {
         return Optional.ofNullable(INVITED_BY.get());
     }
 
-    /** Whether callers without TLS may do everything for now. */
+    /** Returns true if plaintext callers currently have full access. */
     boolean takesPlaintext() {
         return takesPlaintext.getAsBoolean();
     }
 
-    /** Whether who has begun this session has shown that it is a node of the cluster, or somebody with access that has not ended. */
+    /**
+     * Returns true if the peer of this session has authenticated as a node of the cluster, or as a user whose
+     * certificate has not expired.
+     */
     boolean knows(SSLSession session) {
         return certificate(session)
                 .filter(shown -> verdict(session, shown)
@@ -91,9 +100,7 @@ public final class CallerGate implements ServerInterceptor {
                     : refuse(
                             call,
                             Status.UNAUTHENTICATED,
-                            node
-                                    + " takes calls by TLS only: name a file with --access, or ask on a node. An agent needs the secrets of"
-                                    + " this cluster, and no 'transport: plaintext'");
+                            node + " accepts only TLS connections: specify a client certificate file with --access, or run the command on a node. An agent needs the secrets of" + " this cluster and must not set 'transport: plaintext'");
         }
         Optional<X509Certificate> shown = certificate(session);
         String invitation = headers.get(INVITATION);
@@ -104,17 +111,20 @@ public final class CallerGate implements ServerInterceptor {
             return refuse(
                     call,
                     Status.UNAUTHENTICATED,
-                    node + " wants to know who asks: name a file with --access, or ask on a node");
+                    node + " requires a client certificate: specify a client certificate file with --access, or run the command on a node");
         }
         Trust.Verdict verdict = verdict(session, shown.get());
         if (verdict.caller().isEmpty()) {
-            return refuse(call, Status.UNAUTHENTICATED, "the certificate that was shown " + verdict.refusal());
+            return refuse(call, Status.UNAUTHENTICATED, "the client certificate " + verdict.refusal());
         }
         Caller caller = verdict.caller().get();
         return pass(Context.current(), caller, ended(caller, shown.get()), call, headers, next);
     }
 
-    /** Only by TLS: who comes without is asked for nothing, and gets nothing that is secret. */
+    /**
+     * Authenticates a call by its join token. This is done only over TLS; a plaintext caller is not asked for a token
+     * and receives no secrets.
+     */
     private <Q, A> ServerCall.Listener<Q> welcome(
             String invitation, ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         try {
@@ -141,14 +151,14 @@ public final class CallerGate implements ServerInterceptor {
                 : Contexts.interceptCall(context.withValue(CALLER, caller), call, headers, next);
     }
 
-    /** Dates count for people only: a wrong clock must not keep a node from its cluster. */
+    /**
+     * Returns an error status if the caller's certificate has expired. Expiry is checked only for users, because a
+     * wrong clock must not lock a node out of its cluster.
+     */
     private Optional<Status> ended(Caller caller, X509Certificate certificate) {
         Instant now = clock.instant();
         Optional<Instant> end = caller.role() == Role.NODE ? Optional.empty() : Trust.ended(certificate, now);
-        return end.map(day -> Status.UNAUTHENTICATED.withDescription("the access of " + caller.name() + " ended on "
-                + DAY.format(day.atOffset(ZoneOffset.UTC)) + " (by the clock of " + node + ", "
-                + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC): on a node, run quorate-agent access "
-                + caller.name()));
+        return end.map(day -> Status.UNAUTHENTICATED.withDescription("the client certificate of " + caller.name() + " expired on " + DAY.format(day.atOffset(ZoneOffset.UTC)) + " (the time on " + node + " is " + MINUTE.format(now.atOffset(ZoneOffset.UTC)) + " UTC): to issue a new one, run this on a node: quorate-agent access " + caller.name()));
     }
 
     private static Optional<Status> forbidden(Caller caller, String method) {
@@ -159,8 +169,7 @@ public final class CallerGate implements ServerInterceptor {
         String name = method.substring(method.indexOf('/') + 1);
         // A restore uses the same method, and the request has not been read yet.
         String what = name.equals("UpgradeServer") ? "a restore or a change of the major version" : name;
-        return Optional.of(Status.PERMISSION_DENIED.withDescription(caller.sentence() + ": " + what + " needs "
-                + (allowed.contains(Role.OPERATOR) ? "an operator" : "a node")));
+        return Optional.of(Status.PERMISSION_DENIED.withDescription(caller.sentence() + ": " + what + " requires " + (allowed.contains(Role.OPERATOR) ? "the operator role" : "the node role")));
     }
 
     private static Optional<X509Certificate> certificate(SSLSession session) {
@@ -173,7 +182,7 @@ public final class CallerGate implements ServerInterceptor {
         }
     }
 
-    /** Once for each session: the signature stays what it is. */
+    /** Verifies the certificate. The result is cached in the session, because the signature cannot change. */
     private Trust.Verdict verdict(SSLSession session, X509Certificate certificate) {
         if (session.getValue(VERDICT) instanceof Trust.Verdict known) {
             return known;

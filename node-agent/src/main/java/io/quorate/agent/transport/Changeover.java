@@ -13,32 +13,41 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The stage that this agent has reached, kept over its restarts. Thread-safe. */
+/**
+ * Tracks the stage that this agent has reached in the migration from plaintext to TLS, and persists it across restarts.
+ * Thread-safe.
+ */
 final class Changeover {
     private final Path file;
     private volatile Stage stage = Stage.LISTENS;
-    /** With which the next start begins. */
+    /** The persisted stage, at which the next start of the agent begins. */
     private volatile Stage kept = Stage.LISTENS;
 
     private Changeover(Path file) {
         this.file = file;
     }
 
-    /** Where it was left. An agent that has spoken plaintext so far begins to listen; one that has spoken to nobody speaks TLS only. */
+    /**
+     * Loads the persisted stage. An agent that has used plaintext so far starts by also accepting TLS. An agent that
+     * bootstraps a new cluster uses only TLS from the start.
+     */
     static Changeover resume(Path stateDirectory, boolean isFounding) throws IOException {
         Changeover changeover = new Changeover(stateDirectory.resolve(Authority.SPOKEN));
         if (isFounding) {
             DurableFiles.ofAgent().makeDirectory(stateDirectory);
             changeover.keep(Stage.DONE);
         }
-        // A text that says neither is damaged: to listen to both is always safe.
+        // Any other content means that the file is corrupt. Accepting both protocols is always safe.
         changeover.kept = StateFile.ignoreIfDamaged(changeover.file, ISO_8859_1, Changeover::parse)
                 .orElse(Stage.LISTENS);
         changeover.stage = changeover.kept;
         return changeover;
     }
 
-    /** For an agent that speaks plaintext: when it is to speak TLS again, the others may not do so yet. */
+    /**
+     * Deletes the persisted stage of an agent that uses plaintext. When it is switched to TLS again, the other agents
+     * may not be using TLS yet.
+     */
     static void forget(Path stateDirectory) throws IOException {
         Path file = stateDirectory.resolve(Authority.SPOKEN);
         if (Files.exists(file)) {
@@ -46,18 +55,19 @@ final class Changeover {
         }
     }
 
-    /** The next start begins with this stage. Durable when it returns. */
+    /** Durably stores the stage at which the next start of the agent begins. */
     void keep(Stage next) throws IOException {
         DurableFiles.ofAgent().writeChanged(file, word(next) + "\n");
         kept = next;
     }
 
     /**
-     * Goes on to the next stage, if the others are ready for it: to refuse plaintext at once, to dial TLS with the next start, for Ratis has one way
-     * to dial for each. Whoever ends the agent meanwhile does no harm.
+     * Advances to the next stage if the other agents are ready for it. Rejecting plaintext takes effect immediately.
+     * Connecting with TLS takes effect at the next start, because Ratis cannot change how it connects while it runs.
+     * The agent can safely be stopped at any point.
      *
-     * @param others all other agents, as they are now
-     * @return false when it has to wait for others
+     * @param others the current stages of all other agents
+     * @return false if this agent has to wait for other agents
      */
     boolean goOn(Collection<Stage> others) throws IOException {
         Stage next = stage.next(others);
@@ -75,7 +85,10 @@ final class Changeover {
         return stage;
     }
 
-    /** When every agent dials TLS, who still does without is a stranger. */
+    /**
+     * Returns true until every agent connects with TLS. After that, a plaintext caller cannot be an agent and is
+     * rejected.
+     */
     boolean takesPlaintext() {
         return kept != Stage.DONE;
     }

@@ -10,7 +10,10 @@ import io.netty.handler.ssl.SslProvider;
 import io.quorate.agent.pki.Invitation;
 import javax.net.ssl.SSLException;
 
-/** How a machine dials that has nothing but an invitation: it shows that to nodes of the cluster that has made it, and to nobody else. */
+/**
+ * Configures the connections of a machine that has only a join token. The token is presented only to nodes of the
+ * cluster that issued it.
+ */
 public final class InvitedTransport {
     private final SslContext context;
     private final Metadata shown = new Metadata();
@@ -22,7 +25,7 @@ public final class InvitedTransport {
                     .protocols(AgentTransport.PROTOCOL)
                     .build();
         } catch (SSLException e) {
-            throw new IllegalStateException("every JDK speaks " + AgentTransport.PROTOCOL, e);
+            throw new IllegalStateException(AgentTransport.PROTOCOL + " must be available in every JDK", e);
         }
         shown.put(CallerGate.INVITATION, invitation.text());
     }

@@ -21,16 +21,18 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How this agent speaks from this start on, and how far its cluster has gone over to TLS. With an authority among the secrets it is TLS, unless the
- * configuration says plaintext.
+ * Determines the transport that this agent uses until its next restart, and drives its migration to TLS. The agent uses
+ * TLS if its secrets include a certificate authority, unless the configuration specifies plaintext.
  */
 public final class OwnTransport {
-    /** For clusterctl on this machine: whoever can read it can read the authority's key, too. */
+    /**
+     * The client certificate file for clusterctl on this machine. Any user who can read it can also read the CA key.
+     */
     public static final String OPERATOR_FILE = "operator.pem";
 
     private static final Duration ANSWER = Duration.ofSeconds(1);
 
-    /** Of a program that has just begun, on a busy machine. */
+    /** The timeout for the first TLS handshake of a newly started process on a busy machine. */
     private static final Duration LONGEST_FIRST_HANDSHAKE = Duration.ofSeconds(5);
 
     private final AgentConfig config;
@@ -46,16 +48,17 @@ public final class OwnTransport {
     private record Tls(Authority authority, NodeIdentity identity, Changeover changeover) {}
 
     /**
-     * As this agent spoke when it was left: asks nobody, for a restarted agent has to be back before its lease ends.
+     * Opens the transport at the persisted migration stage. No other agent is contacted, because a restarted agent must
+     * be running again before its lease expires.
      *
-     * @param isFounding the cluster is to be founded now
-     * @throws IdentityException if this node cannot say who it is
+     * @param isFounding true if the cluster is being bootstrapped now
+     * @throws IdentityException if this node's certificate cannot be loaded or created
      */
     public static OwnTransport of(AgentConfig config, boolean isFounding) throws IdentityException, IOException {
         Path secrets = config.directories().secrets();
         Path state = config.directories().state();
         if (config.isPlaintext() || !Authority.isNeeded(secrets, state)) {
-            // clusterctl would go by it.
+            // Otherwise clusterctl would use this file and connect with TLS.
             Files.deleteIfExists(config.directories().tls().resolve(OPERATOR_FILE));
             Changeover.forget(state);
             return new OwnTransport(config, AgentTransport.plaintext(), Optional.empty());
@@ -74,7 +77,7 @@ public final class OwnTransport {
                 AgentTransport.tls(identity, node, changeover.stage().dialsTls(), changeover::takesPlaintext),
                 Optional.of(new Tls(authority, identity, changeover)));
         if (isFounding) {
-            // People look before the cluster stands.
+            // Operators may run clusterctl before the bootstrap is complete.
             own.writeOperatorFile(
                     config.members().stream().map(Member::apiAddress).toList());
         }
@@ -82,9 +85,10 @@ public final class OwnTransport {
     }
 
     /**
-     * For a node that joins: it speaks as the members do, whatever it spoke before.
+     * Opens the transport of a joining node, which adopts the members' migration stage regardless of what it used
+     * before.
      *
-     * @param members api addresses of some of them; asked for some seconds at most
+     * @param members the API addresses of some members, which are queried for a few seconds at most
      */
     public static OwnTransport ofJoining(AgentConfig config, Collection<Address> members)
             throws IdentityException, IOException, InterruptedException {
@@ -99,7 +103,7 @@ public final class OwnTransport {
         return of(config, false);
     }
 
-    /** By which programs may know this node that compare names. */
+    /** Returns the host names for this node's certificate, for clients that verify host names. */
     private static List<String> hosts(AgentConfig config) {
         Member self = config.self();
         return Stream.concat(
@@ -115,28 +119,28 @@ public final class OwnTransport {
         return transport;
     }
 
-    /** What it tells others of itself. */
+    /** Returns the migration stage that this agent reports to other agents. */
     public TlsStage told() {
         return StageQuestion.toProto(stage());
     }
 
-    /** Plaintext where it has no authority. */
+    /** Returns the current migration stage, which is plaintext if there is no certificate authority. */
     public Stage stage() {
         return tls.map(own -> own.changeover().stage()).orElse(Stage.PLAINTEXT);
     }
 
     /**
-     * Goes on to the next stage, if the others are ready for it.
+     * Advances to the next migration stage if the other agents are ready for it.
      *
-     * @param others api addresses of the other agents
-     * @param areAll false when others may belong to the cluster, too: nobody is left behind
-     * @return what a person has to do; empty when nothing
+     * @param others the API addresses of the other agents
+     * @param areAll false if the cluster may have further members, which must not be locked out
+     * @return a message with the action that the operator must take, or empty if none is needed
      */
     public Optional<String> goOn(Collection<Address> others, boolean areAll) throws IOException, InterruptedException {
         Stage own = stage();
         if (tls.isEmpty()) {
             return hasWaitingAuthority()
-                    ? Optional.of("its agent still speaks plaintext, and has an authority by now: restart it")
+                    ? Optional.of("the agent still uses plaintext, but a certificate authority is now available: restart the agent")
                     : Optional.empty();
         }
         if (own == Stage.DONE) {
@@ -154,10 +158,12 @@ public final class OwnTransport {
         return changeover.stage() == Stage.DONE
                 ? Optional.empty()
                 : Optional.of(
-                        "its agent still speaks plaintext to the others, and all of them take TLS by now: restart it");
+                        "the agent still connects to the other agents in plaintext, but all of them now accept TLS: restart the agent");
     }
 
-    /** Made since this agent has started; it counts from its next start on. */
+    /**
+     * Returns true if a certificate authority was created after this agent started. It takes effect at the next start.
+     */
     private boolean hasWaitingAuthority() {
         return !config.isPlaintext() && Authority.isIn(config.directories().secrets());
     }
@@ -169,9 +175,9 @@ public final class OwnTransport {
     }
 
     /**
-     * Writes what clusterctl needs on this machine, where the authority's key is.
+     * Writes the client certificate file for clusterctl, if this machine has the CA key.
      *
-     * @param endpoints api addresses of all agents
+     * @param endpoints the API addresses of all agents
      */
     public void writeOperatorFile(List<String> endpoints) throws IOException, IdentityException {
         if (tls.isEmpty() || tls.get().authority().signer().isEmpty()) {

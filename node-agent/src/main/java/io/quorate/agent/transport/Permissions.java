@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Which role may call what. What is not named here is refused to everybody. */
+/** Defines which roles may call which gRPC methods. A method that is not listed here is denied to all callers. */
 final class Permissions {
     private static final Map<String, Set<Role>> ALLOWED = new HashMap<>();
 
@@ -34,7 +34,7 @@ final class Permissions {
                         "CheckNode",
                         "GetBackups"));
         allow(EnumSet.of(NODE, INVITED), ClusterServiceGrpc.SERVICE_NAME, List.of("Join"));
-        // Also asked by the coordinator, of each node.
+        // The coordinator also calls this method on each node.
         allow(EnumSet.of(NODE, OPERATOR), ClusterServiceGrpc.SERVICE_NAME, List.of("TrySettings"));
         allow(
                 EnumSet.of(OPERATOR),
@@ -60,7 +60,8 @@ final class Permissions {
     }
 
     static {
-        // A switchover waits for who follows, and a viewer changes nothing.
+        // A switchover waits for the pools that follow the primary, so a viewer, who must not affect the cluster, may
+        // not call this.
         allow(EnumSet.of(OPERATOR), PoolServiceGrpc.SERVICE_NAME, List.of("FollowPrimary"));
     }
 
@@ -70,7 +71,11 @@ final class Permissions {
         methods.forEach(method -> ALLOWED.put(service + "/" + method, roles));
     }
 
-    /** @param method with its service, as gRPC names it; nobody may call one that is not known */
+    /**
+     * Returns the roles that may call the method. The set is empty for an unknown method.
+     *
+     * @param method the full gRPC method name, including the service
+     */
     static Set<Role> of(String method) {
         return ALLOWED.getOrDefault(method, Set.of());
     }

@@ -2,26 +2,30 @@ package io.quorate.agent.transport;
 
 import java.util.Collection;
 
-/** How far an agent has gone over to TLS, seen from another one. A cluster that speaks plaintext goes over without a stop, one stage at a time. */
+/**
+ * The stage that an agent has reached in the migration to TLS, as seen by another agent. A plaintext cluster migrates
+ * without downtime, one stage at a time.
+ */
 public enum Stage {
-    /** It says nothing. */
+    /** The agent does not respond. */
     SILENT,
-    /** It knows no TLS, or has no authority. */
+    /** The agent does not support TLS, or has no certificate authority. */
     PLAINTEXT,
-    /** It takes both, and dials plaintext. */
+    /** The agent accepts both TLS and plaintext, and connects with plaintext. */
     LISTENS,
-    /** It takes both, and dials TLS. */
+    /** The agent accepts both TLS and plaintext, and connects with TLS. */
     DIALS,
-    /** TLS only, for good. */
+    /** The agent permanently uses only TLS. */
     DONE;
 
     /**
-     * To which stage an agent with an authority may go on: one at a time, and never back.
+     * Returns the stage to which an agent with a certificate authority may advance. Agents advance one stage at a time
+     * and never go back.
      *
-     * @param others all other agents, as they are now
+     * @param others the current stages of all other agents
      */
     Stage next(Collection<Stage> others) {
-        // Who was away while the others changed over can talk to nobody before it has done so, too.
+        // An agent that was down while the others migrated cannot communicate with them until it has migrated too.
         if (this == DONE || others.contains(DONE)) {
             return DONE;
         }

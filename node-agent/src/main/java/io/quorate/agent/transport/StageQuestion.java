@@ -22,7 +22,10 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** Asks other agents how far they have gone over to TLS: by TLS, and those that do not take it without. */
+/**
+ * Queries other agents for their TLS migration stage. It connects with TLS first, and falls back to plaintext for
+ * agents that do not respond.
+ */
 final class StageQuestion {
     private final ProbeRequest request;
     private final AgentTransport tls;
@@ -31,8 +34,10 @@ final class StageQuestion {
     private final Set<Address> withoutAuthority = new LinkedHashSet<>();
 
     /**
-     * @param tls that dials it
-     * @param timeout for an answer; each may be asked twice
+     * Creates the probe.
+     *
+     * @param tls a transport that connects with TLS
+     * @param timeout the timeout for one response; each agent may be queried twice
      */
     StageQuestion(String cluster, String node, AgentTransport tls, Duration timeout) {
         this.timeout = timeout;
@@ -41,7 +46,7 @@ final class StageQuestion {
         this.tls = tls;
     }
 
-    /** Each of them has an answer, {@link Stage#SILENT} at the latest. */
+    /** Returns the stage of every given agent, which is {@link Stage#SILENT} for an agent that does not respond. */
     Map<Address, Stage> ask(Collection<Address> agents) throws InterruptedException {
         Map<Address, Stage> stages = new HashMap<>();
         Set<Address> withoutTls = new HashSet<>();
@@ -49,7 +54,7 @@ final class StageQuestion {
         Set<Address> silent = new HashSet<>();
         ask(withoutTls, AgentTransport.plaintext(), silent).forEach((agent, reply) -> {
             stages.put(agent, Stage.PLAINTEXT);
-            // Who tells a stage takes TLS, and was only too slow.
+            // An agent that reports a stage accepts TLS, and only responded too slowly to the first query.
             if (reply.getTlsStage() == TlsStage.TLS_STAGE_UNSPECIFIED) {
                 withoutAuthority.add(agent);
             }
@@ -58,7 +63,11 @@ final class StageQuestion {
         return stages;
     }
 
-    /** @param left gets those that have not answered */
+    /**
+     * Queries the agents over the given transport, and returns their replies.
+     *
+     * @param left receives the agents that did not respond
+     */
     private Map<Address, ProbeReply> ask(Collection<Address> agents, AgentTransport transport, Set<Address> left)
             throws InterruptedException {
         Map<Address, ManagedChannel> channels = new HashMap<>();
@@ -92,22 +101,24 @@ final class StageQuestion {
         }
     }
 
-    /** Whom this agent does not trust, and why; else who takes no TLS yet. With what a person has to do. */
+    /**
+     * Returns a message for the operator about an agent whose certificate was rejected, or else about an agent that
+     * does not accept TLS yet.
+     */
     Optional<String> obstacle() {
         return refusals.stream()
                 .findFirst()
-                .map(refusal -> "its agent does not trust that at " + refusal)
+                .map(refusal -> "the agent does not trust the certificate of the agent at " + refusal)
                 .or(() -> withoutAuthority.stream()
                         .findFirst()
-                        .map(agent -> "its agent takes TLS by now, and that at " + agent + " does not: give it"
-                                + " the secrets, take 'transport: plaintext' out of its file, and restart it"));
+                        .map(agent -> "the agent now accepts TLS, but the agent at " + agent + " does not: copy the secrets to" + " that node, remove 'transport: plaintext' from its configuration file, and restart its agent"));
     }
 
     private static Stage of(TlsStage told) {
         return switch (told) {
             case TLS_STAGE_DONE -> Stage.DONE;
             case TLS_STAGE_DIALS -> Stage.DIALS;
-            // By TLS it was asked.
+            // The agent responded over TLS, so it at least accepts TLS.
             case TLS_STAGE_LISTENS, TLS_STAGE_UNSPECIFIED, UNRECOGNIZED -> Stage.LISTENS;
         };
     }

@@ -1,4 +1,4 @@
-/** How agents are connected with each other and with people: TLS, and who may ask for what. */
+/** Secures the connections between agents, and between clients and agents, with TLS and role-based authorization. */
 @NullMarked
 package io.quorate.agent.transport;
 

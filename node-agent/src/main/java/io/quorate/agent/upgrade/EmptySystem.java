@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** An empty database system of another release that pg_upgrade can fill: with the encoding, checksums and segments of the present one. */
+/**
+ * Creates an empty database system of another major version for pg_upgrade to fill. It has the same encoding, checksum
+ * setting and WAL segment size as the current one.
+ */
 final class EmptySystem {
     private static final int FIRST_WITH_PROVIDERS = 15;
     private static final int FIRST_WITH_CHECKSUMS = 18;
@@ -41,17 +44,17 @@ final class EmptySystem {
                 "--pgdata=" + place,
                 "--username=" + on.settings().superuser(),
                 "--encoding=" + template.get(0).orElseThrow(),
-                // Messages and formats come from the configuration, which is taken over.
+                // The locales for messages and formats come from the configuration, which is carried over.
                 "--locale=C",
                 "--lc-collate=" + template.get(1).orElseThrow(),
                 "--lc-ctype=" + template.get(2).orElseThrow(),
                 "--wal-segsize=" + (WalSegments.bytes(present) >> 20),
-                // For the moments of pg_upgrade, on a socket that nobody else reaches; then the present file takes its
-                // place.
+                // This applies only during pg_upgrade, on a private socket. The current pg_hba.conf replaces the file
+                // afterwards.
                 "--auth-local=trust",
                 "--auth-host=reject"));
         if (release >= FIRST_WITH_PROVIDERS) {
-            // Another one comes with the databases.
+            // A different locale provider is carried over with each database.
             arguments.add("--locale-provider=libc");
         }
         if (present.text("SHOW data_checksums").equals("on")) {

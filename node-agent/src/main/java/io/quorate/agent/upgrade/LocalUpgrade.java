@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Of the PostgreSQL on this machine. */
+/** Implements {@link MajorUpgrade} for the PostgreSQL server on this machine. */
 public final class LocalUpgrade implements MajorUpgrade {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration SHORT = Duration.ofSeconds(10);
@@ -54,7 +54,10 @@ public final class LocalUpgrade implements MajorUpgrade {
         });
     }
 
-    /** pg_upgrade and a restore mostly wait for temporary servers, which are not their descendants, so those are measured too. */
+    /**
+     * Runs a step whose deadline is extended while it makes progress. pg_upgrade and a restore mostly wait for
+     * temporary servers, which are not their descendants, so the work of those servers is measured too.
+     */
     private <T> ActionResult<T> whileWorking(String operation, String shownAs, Duration stall, Attempts.Step<T> step) {
         List<ServerProcesses> servers = Stream.of(Staging.values())
                 .flatMap(staging -> Stream.of(staging.incoming(on.files()), staging.outgoing(on.files())))

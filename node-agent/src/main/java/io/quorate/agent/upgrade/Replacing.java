@@ -8,7 +8,9 @@ import io.quorate.consensus.model.DatabaseReplacement;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Has the log decide for new data, and waits until this node knows. Blocks. */
+/**
+ * Proposes the replacement of the cluster's data to the Raft log, and blocks until this node has applied the result.
+ */
 final class Replacing {
     private static final Duration ONE_ANSWER = Duration.ofSeconds(3);
     private static final Duration PAUSE = Duration.ofMillis(100);
@@ -22,19 +24,22 @@ final class Replacing {
         this.proposals = proposals;
     }
 
-    /** What the log has said. */
+    /** The outcome of the proposal. */
     sealed interface End {
-        /** This node's own state has it, too: the next start will see it. */
+        /** The replacement is committed and applied on this node, so the next server start will see it. */
         record Recorded() implements End {}
 
-        /** And it will not say otherwise later. */
+        /** The replacement was rejected, and the rejection is final. */
         record Refused(String reason) implements End {}
 
-        /** It may have been recorded, or may be yet. */
+        /** The outcome is unknown: the replacement may have been committed, or may still be committed. */
         record NotKnown() implements End {}
     }
 
-    /** Proposes the same again and again: it is applied once. */
+    /**
+     * Proposes the replacement, and retries while the outcome is unknown. Retries are safe because the command is
+     * applied only once.
+     */
     End record(DatabaseReplacement replacement) {
         for (int i = 0; i < TRIES; i++) {
             ProposalOutcome outcome = proposals

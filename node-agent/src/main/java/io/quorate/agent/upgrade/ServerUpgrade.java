@@ -29,17 +29,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Upgrades the primary's data during a restart of its server. The lease is kept meanwhile, and if it is lost, a standby takes over with the old
- * release. One entry of the log makes the new data the cluster's: whatever ends before it leaves the old ones in use, by the next start.
+ * Replaces the primary's data during a restart of its server, for a major upgrade, a restore or a return to retained
+ * data. The node keeps the lease meanwhile; if it loses the lease, a standby takes over with the old major version. A
+ * single Raft log entry makes the new data the cluster's data. After any failure before that entry, the next start uses
+ * the old data.
  */
 public final class ServerUpgrade implements AutoCloseable {
-    /** Not named after this class: the log prints the name, also during a restore. */
+    /** The logger is not named after this class, because its name appears in the agent log during a restore too. */
     private static final Logger LOG = LoggerFactory.getLogger("io.quorate.agent.upgrade.DataReplacement");
 
-    /** A refusal travels in a gRPC trailer, which is limited to 8 kB. */
+    /** The maximum length of a rejection message, which is sent in a gRPC trailer that is limited to 8 kB. */
     private static final int LONGEST_REFUSAL = 5000;
 
-    /** Limits the time in which neither the programs nor their temporary servers do any work. So does {@link #CHECK}. */
+    /**
+     * Limits the time in which neither the programs nor their temporary servers make progress. {@link #CHECK} is the
+     * same kind of limit.
+     */
     private static final Duration LONGEST_STALL = Duration.ofHours(2);
 
     private static final Duration CHECK = Duration.ofMinutes(30);
@@ -52,7 +57,10 @@ public final class ServerUpgrade implements AutoCloseable {
     private final ExecutorService thread;
     private final AtomicBoolean isUnderWay = new AtomicBoolean();
 
-    /** Restarts the node's server, and does something while it is down; that is given what tells people how far it is. */
+    /**
+     * Restarts the node's server and runs an action while the server is down. The action receives a callback for
+     * reporting progress.
+     */
     @FunctionalInterface
     public interface Restart {
         CompletableFuture<ActionResult<List<PendingRestart>>> around(Consumer<Consumer<String>> whileDown);
@@ -68,23 +76,23 @@ public final class ServerUpgrade implements AutoCloseable {
     }
 
     /**
-     * Never blocks, and never completes exceptionally.
+     * Starts the data replacement. Never blocks, and the future never completes exceptionally.
      *
-     * @param isTrial only looks for what speaks against it; on a standby that is all there is to do
-     * @param phases is told what begins, in words for people
-     * @return fails with all that speaks against it, or with what went wrong; then the old data are in use
+     * @param isTrial true to only check for obstacles; on a standby, that is the only step
+     * @param phases receives a message for the operator at the start of each phase
+     * @return the findings, or a failure that lists the obstacles or the error; after a failure, the old data is in use
      */
     public CompletableFuture<ActionResult<Findings>> run(
             UpgradeOrder order, boolean isTrial, String requestedBy, Consumer<String> phases) {
         if (!isUnderWay.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(
-                    ActionResult.failed("another replacement of the data, or its check, is under way already"));
+                    ActionResult.failed("another data replacement, or a check for one, is already in progress"));
         }
         return CompletableFuture.supplyAsync(() -> run(new Asked(order, requestedBy, phases), isTrial), thread)
                 .handle((result, bug) -> {
                     isUnderWay.set(false);
                     if (bug != null) {
-                        LOG.atError().setCause(bug).log("the {} ended in an exception", order.operation());
+                        LOG.atError().setCause(bug).log("the {} failed with an unexpected exception", order.operation());
                         return ActionResult.failed("internal error: " + bug);
                     }
                     return result;
@@ -110,7 +118,7 @@ public final class ServerUpgrade implements AutoCloseable {
             return prepared;
         }
         if (!asked.order().showsWarnings()) {
-            // Such a client prints phases, and nothing else.
+            // Older clients print only the phases, so send each warning as a phase.
             findings.warnings().forEach(warning -> asked.phases().accept("warning: " + warning.text()));
         }
         for (Findings.Warning warning : findings.warnings()) {
@@ -128,7 +136,10 @@ public final class ServerUpgrade implements AutoCloseable {
                         .orElse(findings));
     }
 
-    /** An earlier client shows only obstacles before it asks for confirmation, so it must not get past a severe warning. */
+    /**
+     * Returns the obstacles, including severe warnings if the client is an older one. An older client shows only
+     * obstacles before it asks for confirmation, so it must not get past a severe warning.
+     */
     private static List<String> obstacles(Findings findings, UpgradeOrder order) {
         List<String> obstacles = new ArrayList<>(findings.obstacles());
         findings.warnings().stream()
@@ -157,17 +168,20 @@ public final class ServerUpgrade implements AutoCloseable {
         Optional<String> failure = outcome.getNow(Optional.of("PostgreSQL was not stopped"));
         if (failure.isPresent()) {
             String end = back instanceof ActionResult.Failed<List<PendingRestart>> failed
-                    ? "; the server: " + failed.reason()
-                    : "; PostgreSQL is in use as before";
+                    ? "; could not restart the server: " + failed.reason()
+                    : "; PostgreSQL continues with the previous data";
             return ActionResult.failed(failure.get() + end);
         }
         return back instanceof ActionResult.Failed<List<PendingRestart>> failed
                 ? ActionResult.failed(
-                        "the new data are the cluster's, and PostgreSQL does not serve yet: " + failed.reason())
+                        "the cluster has switched to the new data, but PostgreSQL does not accept connections yet: " + failed.reason())
                 : ActionResult.done();
     }
 
-    /** On the operation thread. Returns what went wrong. */
+    /**
+     * Builds and records the new data while the server is down. Runs on the operation thread. Returns an error message,
+     * or empty on success.
+     */
     private Optional<String> whileDown(Asked asked, Consumer<String> operation, Consumer<RecoveryResult> recovered) {
         ClusterState state = log.applied().state();
         Epoch epoch = state.lastEpoch();
@@ -177,24 +191,23 @@ public final class ServerUpgrade implements AutoCloseable {
             return Optional.of(failed.reason());
         }
         NewSystem system = ((ActionResult.Done<NewSystem>) made).value();
-        tell(asked, operation, "recording the new data");
+        tell(asked, operation, "recording the new data in the Raft log");
         Replacing.End end = replacing.record(new DatabaseReplacement(
                 self, epoch, system.before(), system.after(), system.release(), asked.requestedBy()));
         if (end instanceof Replacing.End.Refused refused) {
             if (server.giveUp() instanceof ActionResult.Failed<Void> failed) {
                 LOG.atWarn().addKeyValue("node", self).log("could not abandon the new data yet: {}", failed.reason());
             }
-            return Optional.of("the cluster has refused the new data: " + refused.reason());
+            return Optional.of("the cluster rejected the new data: " + refused.reason());
         }
         if (end instanceof Replacing.End.NotKnown) {
             return Optional.of(
-                    "whether the cluster has taken the new data is not known: the log decides, see 'clusterctl events'");
+                    "could not determine whether the cluster has switched to the new data: check the outcome with 'clusterctl events'");
         }
         system.recovered().ifPresent(recovered.andThen(result -> asked.phases().accept(result.summary())));
         system.extensions()
                 .ifPresent(script -> asked.phases()
-                        .accept("extensions have later versions now: run psql -f " + script + " on " + self
-                                + " as superuser"));
+                        .accept("newer versions of extensions are available: to update them, run psql -f " + script + " on " + self + " as a superuser"));
         tell(asked, operation, "starting PostgreSQL");
         return Optional.empty();
     }
@@ -203,7 +216,7 @@ public final class ServerUpgrade implements AutoCloseable {
         if (order.restore().isPresent()) {
             return "replaying WAL up to " + order.restore().get();
         }
-        return order.backTo().isPresent() ? "taking the old data back" : "pg_upgrade works";
+        return order.backTo().isPresent() ? "switching back to the retained data" : "running pg_upgrade";
     }
 
     private static void tell(Asked asked, Consumer<String> operation, String phase) {
@@ -211,7 +224,7 @@ public final class ServerUpgrade implements AutoCloseable {
         operation.accept(asked.order().operation() + ": " + phase);
     }
 
-    /** What is under way goes on: the loop ends it. */
+    /** Stops accepting requests. A replacement that is in progress continues until the control loop stops it. */
     @Override
     public void close() {
         thread.shutdown();

@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Another major release for this node's PostgreSQL, on request. Never blocks. */
+/**
+ * Handles the API call that replaces this node's data: a PostgreSQL major upgrade, a restore, or a return to retained
+ * data. The methods never block.
+ */
 public final class UpgradeCalls {
     private final NodeId self;
     private final ClusterViews views;
@@ -94,12 +97,12 @@ public final class UpgradeCalls {
 
     private static String words(UpgradeOrder order) {
         if (order.restore().isPresent()) {
-            return "restores " + order.restore().get();
+            return "restoring " + order.restore().get();
         }
         if (order.backTo().isPresent()) {
-            return order.isUndo() ? "undoes a restore" : "returns to the data that the last replacement retained";
+            return order.isUndo() ? "undoing a restore" : "returning to the data that was retained by the last upgrade or restore";
         }
-        return "upgrades PostgreSQL to " + order.release();
+        return "upgrading PostgreSQL to major version " + order.release();
     }
 
     private static UpgradeOrder restore(UpgradeServerRequest request, ClusterView view) {
@@ -107,7 +110,7 @@ public final class UpgradeCalls {
             BackupPlan plan = BackupPlan.of(
                             view.state().postgresSettings().settings().parameters())
                     .orElseThrow(() -> Refusals.refused(
-                            "this cluster has no backups: 'clusterctl backup setup' names a repository"));
+                            "backups are not configured for this cluster: run 'clusterctl backup setup' to configure a repository"));
             return UpgradeOrder.toRestore(RestoreMessages.point(plan, request));
         } catch (IllegalArgumentException wrong) {
             throw Refusals.invalid(String.valueOf(wrong.getMessage()));
@@ -128,7 +131,7 @@ public final class UpgradeCalls {
             return toRetained(request, view);
         }
         if (request.getRelease() < 1) {
-            throw Refusals.invalid("release is " + request.getRelease() + ": expected one of PostgreSQL's, such as 18");
+            throw Refusals.invalid("invalid value \"" + request.getRelease() + "\" for release: expected a PostgreSQL major version, such as 18");
         }
         return UpgradeOrder.toVersion(request.getRelease(), request.getLink(), request.getShowsWarnings());
     }
@@ -136,20 +139,16 @@ public final class UpgradeCalls {
     private UpgradeOrder toRetained(UpgradeServerRequest request, ClusterView view) {
         DatabaseReplacement replacement = request.getUndoRestore()
                 ? ReturnTarget.ofUndo(view.state().replacements())
-                        .orElseThrow(() -> Refusals.refused("there is no restore to undo: "
-                                + (view.state().replacements().isEmpty()
-                                        ? "the data of this cluster have never been replaced"
-                                        : "the cluster has already returned to its earliest retained data")))
+                        .orElseThrow(() -> Refusals.refused("there is no restore to undo: " + (view.state().replacements().isEmpty() ? "the data of this cluster has never been replaced" : "the cluster has already returned to its earliest retained data")))
                 : view.state()
                         .lastReplacement()
                         .orElseThrow(() ->
-                                Refusals.refused("this cluster has not been upgraded: there is nothing to go back to"));
+                                Refusals.refused("there is no upgrade to roll back: this cluster has not been upgraded"));
         if (request.getExpectedSystem() != 0 && request.getExpectedSystem() != replacement.before()) {
-            throw Refusals.refused("the data of the cluster were replaced after the check: run the command again");
+            throw Refusals.refused("the cluster's data was replaced after the check: run the command again");
         }
         if (!replacement.holder().equals(self) && view.primary().equals(Optional.of(self))) {
-            throw Refusals.refused("the retained data are on " + replacement.holder() + ": 'clusterctl switchover --to "
-                    + replacement.holder() + "' first");
+            throw Refusals.refused("the retained data is on " + replacement.holder() + ": run 'clusterctl switchover --to " + replacement.holder() + "' first");
         }
         return UpgradeOrder.toRetained(replacement.before(), request.getUndoRestore(), request.getShowsWarnings());
     }

@@ -14,17 +14,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What pg_upgrade has against an upgrade, with the lists and the ends of the logs that it writes into files, which do not stay. */
+/**
+ * Builds the error messages for a failed pg_upgrade run. They include the lists and the log tails that pg_upgrade
+ * writes to files, because those files are not kept.
+ */
 final class UpgradeComplaint {
     private static final String OUTPUT = "pg_upgrade_output.d";
     private static final int MOST_LINES = 10;
     private static final int LONGEST_END = 4096;
-    /** Before 15 without a directory: it lies where pg_upgrade works. */
+    /**
+     * Matches the name of a log file in the output. Before PostgreSQL 15 the name has no directory, and is relative to
+     * pg_upgrade's working directory.
+     */
     private static final Pattern LOG = Pattern.compile("\"([^\"\n]+\\.log)\"");
 
     private UpgradeComplaint() {}
 
-    /** @param directory that it has written into */
+    /**
+     * Returns the error messages, or an empty list if the run succeeded.
+     *
+     * @param directory the directory that pg_upgrade has written to
+     */
     static List<String> of(ProgramRun run, Path directory) throws IOException {
         if (run.isSuccess()) {
             return List.of();
@@ -41,18 +51,21 @@ final class UpgradeComplaint {
                 .collect(Collectors.joining(" "))
                 .replaceAll("\\s+", " ");
         List<String> complaints = new ArrayList<>(List.of(
-                "pg_upgrade " + (run.isTimedOut() ? "did not end in time" : "refuses or has failed") + ": " + reason));
+                "pg_upgrade " + (run.isTimedOut() ? "timed out" : "reported an error") + ": " + reason));
         complaints.addAll(lists(directory.resolve(OUTPUT)));
         for (MatchResult named : LOG.matcher(run.output()).results().toList()) {
             Path log = directory.resolve(named.group(1));
             if (Files.isRegularFile(log)) {
-                complaints.add(log.getFileName() + " ends in: " + end(log));
+                complaints.add(log.getFileName() + " ends with: " + end(log));
             }
         }
         return complaints;
     }
 
-    /** Without passwords: pg_upgrade also logs what it restores the roles with. */
+    /**
+     * Returns the last lines of a log, without lines that contain passwords. pg_upgrade also logs the statements that
+     * restore the roles.
+     */
     private static String end(Path log) throws IOException {
         try (SeekableByteChannel file = Files.newByteChannel(log)) {
             long start = Math.max(0, file.size() - LONGEST_END);

@@ -29,7 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes the data of another major release beside the present ones, with PostgreSQL's own pg_upgrade. */
+/** Creates the data for another major version next to the current data, using pg_upgrade. */
 public final class UpgradeRun {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final int MOST_JOBS = 8;
@@ -51,7 +51,8 @@ public final class UpgradeRun {
     }
 
     /**
-     * Beside a primary that runs. What pg_upgrade has against it, in its words; none when it can begin.
+     * Prepares the upgrade and runs {@code pg_upgrade --check} while the primary is running. Returns pg_upgrade's
+     * errors, or an empty list if the upgrade can begin.
      */
     public List<String> prepare(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -69,18 +70,21 @@ public final class UpgradeRun {
         return UpgradeComplaint.of(later.runIn(fresh, "pg_upgrade", arguments, deadline), fresh);
     }
 
-    /** Nothing is left of a trial. */
+    /** Removes everything that a dry run has created. */
     public void discard() throws IOException {
         places.discardNew();
     }
 
-    /** The primary's server is down. Until the end of this the old data are as they were, but for their place. */
+    /**
+     * Creates the new data. The primary's server must be down. Until this method returns, the old data is unchanged
+     * except for its path.
+     */
     public NewSystem make(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         new DirectoryPlaces(on).requireRenamable();
         ControlData control = on.programs().controlData(on.files().data(), deadline);
         if (!control.isShutDownAsPrimary()) {
             throw new NotBegun(
-                    "PostgreSQL was not shut down in order, its state is '" + control.state() + "': try again");
+                    "PostgreSQL was not shut down cleanly (its state is '" + control.state() + "'); try again");
         }
         Optional<RestoredData.Recovered> restored = order.restore().isPresent()
                 ? Optional.of(new RestoreRun(on, order.restore().get())
@@ -91,14 +95,17 @@ public final class UpgradeRun {
                 : restored.isPresent() ? restored.get().system() : upgrade(deadline);
         new StandingFence(fresh).restore();
         int release = DataDirectoryLook.majorVersion(fresh)
-                .orElseThrow(() -> new OperationFailed("the new data in " + fresh + " have no PG_VERSION"));
+                .orElseThrow(() -> new OperationFailed("the new data in " + fresh + " has no PG_VERSION"));
         NewSystem made = new NewSystem(
                 control.systemIdentifier(), after, release, extensions(), restored.map(RestoredData.Recovered::result));
         places.made();
         return made;
     }
 
-    /** pg_upgrade writes its scripts where it works. One of them would remove the old data. */
+    /**
+     * Moves the script that updates extensions to the state directory, and returns its path. pg_upgrade writes its
+     * scripts to its working directory; the one that would remove the old data is deleted.
+     */
     private Optional<Path> extensions() throws IOException {
         on.writer().delete(fresh.resolve("delete_old_cluster.sh"));
         Path written = fresh.resolve(EXTENSIONS);
@@ -113,8 +120,7 @@ public final class UpgradeRun {
 
     private long bringBack(long system) throws IOException, OperationFailed {
         Path kept = UpgradePlaces.kept(on, system)
-                .orElseThrow(() -> new NotBegun("the data of the database system " + Long.toUnsignedString(system)
-                        + " are not beside " + on.files().data() + " any more"));
+                .orElseThrow(() -> new NotBegun("the data of database system " + Long.toUnsignedString(system) + " no longer exists next to " + on.files().data()));
         places.begin(Optional.empty());
         places.moveOld();
         on.writer().rename(kept, fresh);
@@ -126,8 +132,8 @@ public final class UpgradeRun {
         List<String> arguments = arguments(old.data(), deadline);
         places.begin(Optional.of(order.release()));
         places.moveOld();
-        // pg_upgrade needs a server that has left recovery. It listens on a private socket only, and nobody starts it
-        // under this name.
+        // pg_upgrade needs a server that has left recovery. That server listens only on a private socket, and nothing
+        // else starts a server at this path.
         StandingFence fence = new StandingFence(old.data());
         fence.removeForGood();
         try {
@@ -144,7 +150,7 @@ public final class UpgradeRun {
         new BareConfig(on).keepOriginLimit(fresh);
         return DataDirectoryLook.systemIdentifier(
                         new ServerFiles(fresh, on.files().state()))
-                .orElseThrow(() -> new OperationFailed("pg_upgrade has left no pg_control in " + fresh));
+                .orElseThrow(() -> new OperationFailed("pg_upgrade did not create pg_control in " + fresh));
     }
 
     private List<String> arguments(Path from, Deadline deadline) throws OperationFailed, InterruptedException {
@@ -165,7 +171,7 @@ public final class UpgradeRun {
         return arguments;
     }
 
-    /** Returns the directories that the order uses. */
+    /** Returns the staging directories that the request uses. */
     private static Staging stagingOf(UpgradeOrder order) {
         return order.restore().isPresent() || order.backTo().isPresent() ? Staging.RESTORE : Staging.UPGRADE;
     }

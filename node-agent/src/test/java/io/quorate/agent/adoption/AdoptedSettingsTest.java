@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of a server that was there before Quorate, in Debian's places. */
+/** Tests reading the files of a server that predates Quorate, at Debian's paths. */
 class AdoptedSettingsTest {
     private static final String REST = "host all all all reject";
     private static final String REST_OF_REPLICATION = "host replication all all reject";
@@ -150,12 +150,15 @@ class AdoptedSettingsTest {
         AdoptedSettings own = AdoptedSettings.read(on, PostgresSettings.NONE);
         assertThat(own.obstacles()).isEmpty();
         assertThat(own.settings().hbaLines())
-                .as("another node without such a file lets nobody in")
+                .as("another node without such a file accepts no connections")
                 .containsExactly("host all all 255.255.255.255/32 reject");
         assertThat(own.left()).anyMatch(text -> text.contains(ownHba + " holds on this node only"));
     }
 
-    /** The next line that fits may ask for less, or for nothing. */
+    /**
+     * Omitting any other rule would be unsafe, because the next matching rule may require weaker authentication or
+     * none.
+     */
     @Test
     void a_line_that_cannot_be_one_of_all_nodes_is_left_out_only_if_it_asks_for_nothing() throws IOException {
         write(etc.resolve("staff"), "somebody_with_a_long_name\n".repeat(1000));
@@ -173,7 +176,7 @@ class AdoptedSettingsTest {
         assertThat(clients()).containsExactly("host all all all md5", REST, REST_OF_REPLICATION);
     }
 
-    /** Every viewer may see the settings of all nodes. */
+    /** Every viewer can read the cluster-wide parameters. */
     @Test
     void what_looks_like_a_secret_stays_on_the_node_and_is_named_without_its_value() throws IOException {
         config("""
@@ -218,7 +221,7 @@ class AdoptedSettingsTest {
                 .containsEntry("max_replication_slots", "20");
     }
 
-    /** A restored backup of a node: its cluster is lost, and with it the log that had its settings. */
+    /** This is a restored backup of a node whose cluster is lost, together with the Raft log that had its settings. */
     @Test
     void a_cluster_that_is_founded_anew_begins_with_its_settings() throws IOException {
         config("archive_mode = off\nwork_mem = 8MB\n");
@@ -242,7 +245,7 @@ class AdoptedSettingsTest {
                 .isEqualTo(adopted);
     }
 
-    /** The first start has noted the agent's configuration, which has gone with the state directory. */
+    /** The first start recorded the managed configuration file, which was lost with the state directory. */
     @Test
     void a_founding_that_is_begun_anew_lets_in_whom_the_first_one_did() throws IOException {
         startedWith("-c", "config_file=" + root.resolve("state/postgresql.conf"));
@@ -262,7 +265,7 @@ class AdoptedSettingsTest {
                 .contains("each node had lines of its own in " + ownHba);
     }
 
-    /** While the cluster waited for its last node. */
+    /** The settings were changed while the cluster was waiting for its last node. */
     @Test
     void what_somebody_has_set_for_all_nodes_already_wins_over_the_server() throws IOException {
         config("work_mem = 8MB\nmaintenance_work_mem = 80MB\n");
@@ -278,7 +281,7 @@ class AdoptedSettingsTest {
                 .containsExactly("host all guest all reject", "host all all all md5", REST, REST_OF_REPLICATION);
     }
 
-    /** PostgreSQL lets nobody in by it; without the empty name its other words would move. */
+    /** PostgreSQL matches no connection with such a rule. Without the empty name, its other fields would shift. */
     @Test
     void a_line_for_a_list_that_nobody_is_in_is_left_out_and_told() throws IOException {
         write(etc.resolve("staff"), "# nobody yet\n");
@@ -300,7 +303,10 @@ class AdoptedSettingsTest {
                 .hasMessageContaining(etc + "/pg_hba.conf is one line for PostgreSQL");
     }
 
-    /** PostgreSQL has the last word of its command line, ALTER SYSTEM and its file. What initdb has made may never have been read. */
+    /**
+     * In PostgreSQL the command line overrides ALTER SYSTEM, which overrides the configuration file. The file that
+     * initdb created may never have been read.
+     */
     @Test
     void access_rules_come_from_the_file_that_the_server_had() throws IOException {
         write(data.resolve("postgresql.conf"), "");
@@ -356,7 +362,7 @@ class AdoptedSettingsTest {
                         "/no/such, which is not there; if the data were moved, start the server there once");
     }
 
-    /** As in containers. */
+    /** This is common in containers. */
     @Test
     void what_the_command_line_sets_wins_and_is_for_all_nodes_as_well() throws IOException {
         write(data.resolve("postgresql.conf"), "wal_level = replica\nwork_mem = 8MB\n");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A database that was there before Quorate comes under it, and can be had back. */
+/** Tests adopting a database that predates Quorate, and detaching it again. */
 class AdoptionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -46,7 +46,7 @@ class AdoptionIT {
         b = servers.node(1);
         run("initdb", "-D", data(), "-U", "postgres", "--auth=trust");
         if (run("pg_controldata", data()).contains("page checksum version:           1")) {
-            // As PostgreSQL makes it from version 18 on.
+            // initdb enables checksums by default from version 18 on.
             run("pg_checksums", "--disable", "-D", data());
         }
         Files.writeString(
@@ -89,7 +89,7 @@ class AdoptionIT {
                 .contains("without a password");
     }
 
-    /** pg_ctl says that a server has stopped when its lock is gone, which is a moment before its end. */
+    /** pg_ctl reports that a server has stopped when its lock file is gone, which is just before the server exits. */
     @Test
     void a_server_that_has_given_up_its_lock_is_waited_for() throws IOException {
         Files.delete(a.dataFile("postmaster.pid"));
@@ -116,7 +116,7 @@ class AdoptionIT {
     void a_server_that_runs_is_left_alone_and_its_data_are_taken_over_after_its_end() {
         assertThat(a.failed(a.server().startFenced(LIMIT)))
                 .contains("left alone, and so is the server that runs there");
-        assertThat(a.look().process()).as("its processes are not asked").isNotEqualTo(ServerProcess.PRIMARY);
+        assertThat(a.look().process()).as("its processes are not queried").isNotEqualTo(ServerProcess.PRIMARY);
         bench("INSERT INTO pgbench_branches VALUES (76, 0)");
         stopByHand();
         assertThat(a.look().process()).isEqualTo(ServerProcess.DOWN);
@@ -151,7 +151,7 @@ class AdoptionIT {
                 .isEqualTo("00000002");
     }
 
-    /** The adoption may have to raise a value, or the settings of the cluster that the data were in may win. */
+    /** The adoption may have to raise a value, or the settings of the data's previous cluster may take precedence. */
     @Test
     void what_is_recorded_for_all_nodes_wins_over_what_alter_system_said_before() throws IOException {
         bench("ALTER SYSTEM SET max_replication_slots = 8");
@@ -167,7 +167,7 @@ class AdoptionIT {
         assertThat(a.query("SHOW temp_buffers")).isEqualTo(List.of("9MB"));
     }
 
-    /** If it failed, nothing else would tell a next founding whom the server let in. */
+    /** If the first start failed, nothing else would show a later bootstrap which connections the server accepted. */
     @Test
     void the_settings_of_all_nodes_are_in_the_data_with_the_first_start() throws IOException {
         stopByHand();
@@ -179,7 +179,7 @@ class AdoptionIT {
         assertThat(SettingsCopy.read(a.dataFile("quorate.settings"))).contains(ofAll);
     }
 
-    /** Its owner may change his mind before the founding. */
+    /** The owner may still decide against the adoption before the cluster is created. */
     @Test
     void a_server_that_is_to_be_adopted_keeps_what_alter_system_has_set_until_its_first_start() throws Exception {
         bench("ALTER SYSTEM SET work_mem = '11MB'");
@@ -196,7 +196,7 @@ class AdoptionIT {
         assertThat(a.query("SHOW work_mem")).isEqualTo(List.of("11MB"));
     }
 
-    /** It would show at the first start under Quorate. */
+    /** Otherwise the error would show only at the first start under Quorate. */
     @Test
     void a_mistake_in_the_files_is_told_before_an_adoption() throws IOException {
         stopByHand();
@@ -237,7 +237,7 @@ class AdoptionIT {
         return new AdoptionPreflight(a.settings(), a.account(), a.processes()).check(LIMIT);
     }
 
-    /** As superuser over whichever socket there is. */
+    /** Runs a statement as the superuser, over whichever socket exists. */
     private String bench(String sql) {
         String socket = Files.exists(a.settings().data().resolveSibling(".s.PGSQL." + port()))
                 ? home()

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** On node-a, which brings a data directory into a cluster of three. */
+/** Tests adoption on node-a, which brings an existing data directory into a cluster of three nodes. */
 class AdoptionKeeperTest {
     private static final NodeId SELF = ClusterStates.NODE_A;
 
@@ -109,7 +109,7 @@ class AdoptionKeeperTest {
         keeper.look(adopted);
         assertThat(log.proposed()).hasSize(1);
         assertThat(notes)
-                .as("once it is recorded, whatever became of the proposal")
+                .as("logged once the settings are recorded, regardless of the proposal's outcome")
                 .singleElement()
                 .satisfies(note -> assertThat(EventCode.withoutCode(note.facts()))
                         .singleElement()
@@ -196,7 +196,7 @@ class AdoptionKeeperTest {
         assertThat(keeper.obstacle()).isEmpty();
     }
 
-    /** The server of these data is to serve until everything else is ready. */
+    /** The existing server must keep serving clients until everything else is ready. */
     @Test
     void what_speaks_against_the_data_is_looked_at_again_until_nothing_does() {
         AtomicReference<Optional<String>> found = new AtomicReference<>(Optional.of("a server runs"));

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What people are told of a server's configuration before its adoption, as far as files tell it. */
+/** Tests the report about a server's configuration files before its adoption. */
 class ConfigurationPreflightTest {
     @TempDir
     Path root;

@@ -23,7 +23,7 @@ class LikelySecretsTest {
         assertThat(LikelySecrets.isParameter("archive_command", command)).isTrue();
     }
 
-    /** Without its command the next primary archives nothing. */
+    /** A false positive would leave the next primary without an archive_command. */
     @ParameterizedTest
     @ValueSource(
             strings = {

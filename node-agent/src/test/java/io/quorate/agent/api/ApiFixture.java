@@ -38,21 +38,21 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** One agent's cluster service behind a real server, over a scripted log, with a client that is connected to it. */
+/** One agent's cluster service on a real gRPC server, with a scripted Raft log and a connected client. */
 public final class ApiFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(20);
     static final Duration LOOK = Duration.ofMillis(5);
 
     public final ScriptedLog log = new ScriptedLog();
     final StatusBoard board = new StatusBoard(System::nanoTime);
-    /** What was told to people. */
+    /** The events that were recorded. */
     public final List<Note> notes = new CopyOnWriteArrayList<>();
 
-    /** What its PostgreSQL was asked to do. */
+    /** The requests that were sent to the agent's PostgreSQL server. */
     final List<ServerRequest> orders = new CopyOnWriteArrayList<>();
-    /** What comes of that. */
+    /** The result of those requests. */
     volatile ActionResult<List<PendingRestart>> orderResult = ActionResult.done(List.of());
-    /** What each node's server says of settings; nothing for who does not answer. */
+    /** The problems that each node's server reports for proposed settings. A node without an entry does not respond. */
     public final Map<NodeId, List<String>> objections = new ConcurrentHashMap<>();
 
     private final ClusterService service;
@@ -95,7 +95,7 @@ public final class ApiFixture implements AutoCloseable {
                 .build();
     }
 
-    /** For agents of which nobody asks for a recovery: they have no directory. */
+    /** Returns recovery calls without directories, for tests that request no recovery. */
     public static RecoveryCalls withoutRecovery(NodeId self, ClusterLog log) {
         Path nowhere = Path.of("/nonexistent");
         RecoveryWork work = new RecoveryWork("orders", self, new Directories(nowhere, nowhere, nowhere, nowhere));
@@ -104,7 +104,7 @@ public final class ApiFixture implements AutoCloseable {
         });
     }
 
-    /** For agents that invite nobody. */
+    /** Returns join handling without secrets, for tests that create no join token. */
     public static Newcomers withoutSecrets(NodeId self) {
         return new Newcomers("orders", self, Path.of("/nonexistent"), Map.of(), "", InstantSource.system());
     }
@@ -114,7 +114,7 @@ public final class ApiFixture implements AutoCloseable {
         return CompletableFuture.completedFuture(orderResult);
     }
 
-    /** For agents of which nobody asks how their hosts are. */
+    /** Returns check calls without a server, for tests that request no node check. */
     public static CheckCalls withoutServer(NodeId self, ClusterLog log) {
         return new CheckCalls(self, log, Optional.empty(), List::of);
     }
@@ -127,7 +127,7 @@ public final class ApiFixture implements AutoCloseable {
                         TrySettingsReply.newBuilder().addAllProblems(problems).build());
     }
 
-    /** For agents that nobody gives settings. */
+    /** Returns settings validation that always fails, for tests that change no settings. */
     public static SettingsTrials withoutTrials(NodeId self) {
         return new SettingsTrials(
                 self,
@@ -147,7 +147,7 @@ public final class ApiFixture implements AutoCloseable {
         return ClusterServiceGrpc.newStub(channel).withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /** The state, and what its nodes say, from here on. */
+    /** Sets the cluster state and the status reports of its nodes. */
     public void see(TestCluster cluster) {
         long sequence = log.applied().index() + 1;
         cluster.statuses().values().forEach(seen -> board.put(seen.status().withSequence(sequence)));

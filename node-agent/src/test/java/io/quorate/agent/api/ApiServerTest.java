@@ -25,7 +25,7 @@ final class ApiServerTest {
         }
     }
 
-    /** Often, because a socket that is closed a moment too late is still closed in time on most attempts. */
+    /** The test is repeated because a socket that is closed slightly too late still passes most attempts. */
     @RepeatedTest(20)
     void a_closed_server_gives_its_port_back() throws ListenException {
         int port = FreePorts.next();

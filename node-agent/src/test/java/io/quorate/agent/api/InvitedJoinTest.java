@@ -59,7 +59,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who gets the secrets of a running cluster, and who does not. Real certificates, real sockets. */
+/** Tests which callers receive the secrets of a running cluster, with real certificates and real sockets. */
 class InvitedJoinTest {
     private static final String CLUSTER = "orders";
     private static final Member D =
@@ -125,7 +125,7 @@ class InvitedJoinTest {
             throws Exception {
         JoinReply reply = join(invitation("node-d"), "node-a");
 
-        assertThat(reply.getMember().getName()).as("whatever it asks for").isEqualTo("node-d");
+        assertThat(reply.getMember().getName()).as("regardless of the requested node name").isEqualTo("node-d");
         assertThat(reply.getEquipment().getCluster()).isEqualTo(CLUSTER);
         assertThat(reply.getEquipment().getSettingsMap()).containsEntry("durability", "strict");
         assertThat(reply.getEquipment().getMembersCount()).isEqualTo(4);
@@ -165,7 +165,7 @@ class InvitedJoinTest {
                 .hasMessageContaining("node-a belongs to the cluster from its beginning on");
     }
 
-    /** The first agent has only just been started, perhaps on a busy host. */
+    /** The first agent may have only just started, perhaps on a busy host. */
     @Test
     void an_invited_machine_asks_again_when_no_answer_came_in_time_and_while_nobody_coordinates() throws Exception {
         AtomicInteger asked = new AtomicInteger();
@@ -234,7 +234,10 @@ class InvitedJoinTest {
                 .hasMessageContaining("belongs to the cluster from its beginning on");
     }
 
-    /** Who may order everything else by plaintext, while a cluster goes over to TLS, could else come by secrets that outlast that. */
+    /**
+     * While a cluster migrates to TLS, plaintext callers have full access. They must not obtain secrets that outlast
+     * the migration.
+     */
     @Test
     void nobody_gets_an_invitation_by_plaintext() throws Exception {
         try (ApiFixture plain = new ApiFixture(

@@ -123,7 +123,7 @@ final class MemberCallsTest {
                 .contains("there would be no majority: of [node-a, node-c, node-x, node-y] do not answer"
                         + " [node-x, node-y]");
         assertThat(agent.notes)
-                .as("what was refused is noted with its reason")
+                .as("each refusal is recorded with its reason")
                 .hasSize(2)
                 .allSatisfy(note -> {
                     assertThat(note.rule()).isEqualTo(OperatorRule.MEMBERS.id());

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** What a caller was told, in order, and how it ended. */
+/** Collects the progress messages that a caller received, and how the call ended. */
 final class Progress implements StreamObserver<SwitchoverProgress> {
     final List<SwitchoverProgress> told = new CopyOnWriteArrayList<>();
     volatile boolean isCompleted;

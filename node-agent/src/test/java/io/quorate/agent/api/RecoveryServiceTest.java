@@ -39,14 +39,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The survivor node-b, whose agent runs, is asked and told from elsewhere to go on without others. */
+/** Tests remote quorum recovery requests to the running agent of the survivor node-b. */
 class RecoveryServiceTest {
     @TempDir
     Path root;
 
     private final List<String> fenced = new CopyOnWriteArrayList<>();
 
-    /** For each time that PostgreSQL was ended: did an order lie there already? */
+    /** Records, for each time that PostgreSQL was killed, whether a recovery order was already stored. */
     private final List<Boolean> ended = new CopyOnWriteArrayList<>();
 
     private ApiFixture agent = new ApiFixture(NODE_B, StreamTiming.DEFAULT);
@@ -88,7 +88,7 @@ class RecoveryServiceTest {
         return new RecoveryFiles(root.resolve("state"));
     }
 
-    /** By which those go on that are not lost. */
+    /** Returns a recovery order for all nodes except the given lost ones. */
     private static RecoveryOrder orderWithout(NodeId... lost) {
         return new RecoveryOrder(
                 new RecoverCluster(QuorumRecovery.recovered(quorum(expired()), Set.of(lost), "ops"), "ops", 4, 1234));
@@ -111,7 +111,7 @@ class RecoveryServiceTest {
     }
 
     private void awaitFenced(int times) {
-        await().alias("fenced so often: " + times)
+        await().alias("times fenced: " + times)
                 .atMost(ApiFixture.PATIENCE)
                 .pollInterval(ApiFixture.LOOK)
                 .untilAsserted(() -> assertThat(fenced).hasSize(times));
@@ -146,7 +146,8 @@ class RecoveryServiceTest {
         runInGroup(1);
 
         take(order);
-        // Behind the first answer's end on the same connection: had it left, it would have been by then.
+        // This call follows the first response on the same connection, so the agent would have exited by now if it were
+        // going to.
         take(order);
 
         assertThat(fenced).hasSize(1);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The agent of node-b, which does not coordinate, is asked for its own server. */
+/** Tests requests for the local server to the agent of node-b, which is not the coordinator. */
 final class ServerCallsTest {
     private static final RestartServerRequest RESTART =
             RestartServerRequest.newBuilder().setRequestedBy("anna").build();

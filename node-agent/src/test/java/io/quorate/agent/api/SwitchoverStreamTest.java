@@ -208,14 +208,14 @@ final class SwitchoverStreamTest {
     private void awaitPhase(String name) {
         await().atMost(ApiFixture.PATIENCE)
                 .untilAsserted(() -> assertThat(progress.phases())
-                        .as("told so far: %s", progress)
+                        .as("received so far: %s", progress)
                         .contains(name));
     }
 
     private void awaitCompleted() {
         await().atMost(ApiFixture.PATIENCE)
                 .untilAsserted(() -> assertThat(progress.isCompleted)
-                        .as("told so far: %s", progress)
+                        .as("received so far: %s", progress)
                         .isTrue());
     }
 }

@@ -1,4 +1,7 @@
-/** What may name what in the agent, checked on the compiled classes. The rules' own tests are in the consensus module. */
+/**
+ * Checks the allowed dependencies within the agent, on the compiled classes. The rules themselves are tested in the
+ * consensus module.
+ */
 @NullMarked
 package io.quorate.agent.architecture;
 

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Backups with damaged pages or missing files: they are reported, fail verification and never replace a sound backup. */
+/**
+ * Tests backups with damaged pages or missing files: they are reported, fail verification and never replace an intact
+ * backup.
+ */
 class DamagedBackupsIT {
     private BackedUpServer server;
 

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Backups on a pgBackRest repository host. The host is a second configuration file on this machine, and only that file knows the repository. */
+/**
+ * Tests backups on a pgBackRest repository host. The host is simulated by a second configuration file on this machine,
+ * and only that file contains the repository's location.
+ */
 @Tag("slow")
 class RepositoryHostIT {
     private BackedUpServer server;
@@ -63,7 +66,7 @@ class RepositoryHostIT {
 
     @Test
     void the_agent_starts_backups_and_expiry_over_ssh() throws Exception {
-        // Like ssh, the stand-in passes its last argument to a shell. It contacts no host.
+        // Like ssh, this stand-in passes its last argument to a shell. It does not contact any host.
         Path ssh = Files.writeString(
                 server.servers.root().resolve("ssh"), "#!/bin/sh\nfor last; do :; done\nexec /bin/sh -c \"$last\"\n");
         Files.setPosixFilePermissions(ssh, PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A repository that is not mounted, is out of date or lacks WAL. Of a whole cluster: RepositoryFaultsIT of module deploy. */
+/**
+ * Tests a repository that is not mounted, is out of date or lacks WAL. RepositoryFaultsIT in the deploy module covers a
+ * whole cluster.
+ */
 class RepositoryInspectionIT {
     private BackedUpServer server;
 

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Backups of one server by pgBackRest, into an encrypted repository. Of a whole cluster: BackupIT and RestoreIT of module deploy. */
+/**
+ * Tests pgBackRest backups of one server into an encrypted repository. BackupIT and RestoreIT in the deploy module
+ * cover a whole cluster.
+ */
 class ServerBackupsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -67,7 +70,7 @@ class ServerBackupsIT {
         a.execute("CREATE TABLE t AS SELECT generate_series(1, 1000) AS id");
     }
 
-    /** With a database system of its own. */
+    /** Initializes the server with its own system identifier and promotes it. */
     private void serve(TestServer server) {
         server.done(server.server().initialise(LIMIT));
         server.done(server.server().startFenced(LIMIT));
@@ -116,7 +119,7 @@ class ServerBackupsIT {
         }
     }
 
-    /** Returns the segment, when the archive has it. */
+    /** Runs the statement, switches the WAL segment, and returns the segment's name once it has been archived. */
     private String archived(String statement) {
         a.execute(statement);
         String segment = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
@@ -157,14 +160,14 @@ class ServerBackupsIT {
         String label = backups(a).list(plan, LIMIT).all().get(0).label();
         String proof = prove();
         assertThat(proof).contains(label, "read every table of");
-        // PostgreSQL 13 has no such program.
+        // PostgreSQL 13 does not have pg_amcheck.
         assertThat(proof.contains("pg_amcheck found no damage"))
                 .as(proof)
                 .isEqualTo(DataDirectoryLook.majorVersion(a.settings().data()).orElseThrow() >= 14);
         assertThat(backups(a).lastProof().map(Proof::label)).contains(label);
         b.done(restoreOnB("latest"));
         assertThat(b.dataFile("pg_wal/archive_status/00000003.history.ready"))
-                .as("else the next restore ends before it")
+                .as("otherwise the next restore would stop before this timeline")
                 .exists();
         b.restartAgent();
         b.done(b.server().startFenced(LIMIT));
@@ -216,7 +219,7 @@ class ServerBackupsIT {
         assertThat(keep()).isEmpty();
     }
 
-    /** A nightly load: the lock is held when the last segment ends. */
+    /** Simulates a nightly load job that still holds its lock at the end of the last segment. */
     @Test
     @Tag("slow")
     void a_proof_is_passed_while_a_table_is_locked() throws Exception {
@@ -229,7 +232,7 @@ class ServerBackupsIT {
         }
     }
 
-    /** As people have it before Quorate. Nothing is made anew, and nothing removed. */
+    /** The stanza was created before Quorate. It is neither recreated nor are any of its backups removed. */
     @Test
     @Tag("slow")
     void a_stanza_that_is_there_already_goes_on_with_all_its_backups() throws Exception {

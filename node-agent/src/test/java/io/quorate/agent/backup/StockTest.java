@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class StockTest {
-    /** A Sunday. */
+    /** The start of the backup, on a Sunday. */
     private static final Instant MADE = Instant.parse("2026-12-20T01:00:01Z");
 
     private static final Optional<Instant> PROVED = Optional.of(Instant.parse("2026-12-20T04:10:00Z"));

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Real gRPC on loopback: three nodes with directories of their own, started, wiped and started again. */
+/**
+ * Tests the bootstrap over real gRPC on loopback, with three nodes that have their own directories and are started,
+ * wiped and restarted.
+ */
 class FoundingProcessTest {
     private static final Duration PATIENT = Duration.ofSeconds(40);
     private static final Duration IMPATIENT = Duration.ofSeconds(1);
@@ -71,7 +74,7 @@ class FoundingProcessTest {
         Future<FoundingResult> a = nodes.start("node-a", true, PATIENT);
         Future<FoundingResult> b = nodes.start("node-b", true, PATIENT);
         nodes.vanishInTheFounding("node-c");
-        assertThat(List.of(a, b)).as("no log runs without node-c").noneMatch(Future::isDone);
+        assertThat(List.of(a, b)).as("no Raft log starts without node-c").noneMatch(Future::isDone);
 
         assertThat(nodes.isFoundedNow(nodes.start("node-c", true, PATIENT))).isTrue();
 
@@ -92,7 +95,7 @@ class FoundingProcessTest {
         assertThat(nodes.isFoundedNow(b)).isTrue();
     }
 
-    /** Before the marker, with a directory for the log that is whole or not. */
+    /** The interruption happens before the marker is written, with a complete or an incomplete Raft directory. */
     @ParameterizedTest
     @ValueSource(strings = {"", "beginning/current/raft-meta.tmp", "begun"})
     void a_founding_that_was_broken_off_before_the_marker_goes_on(String left) throws Exception {
@@ -111,7 +114,7 @@ class FoundingProcessTest {
         assertThat(RaftDirectory.isEmpty(raft)).isFalse();
     }
 
-    /** It has voted, and would vote once more. */
+    /** The node has voted, and would vote a second time. */
     @Test
     void a_node_whose_log_was_renamed_in_place_is_refused_and_begins_no_other() throws Exception {
         nodes.foundAll();
@@ -125,7 +128,7 @@ class FoundingProcessTest {
         assertThat(group).doesNotExist();
     }
 
-    /** Else nobody could tell later whether the node had lost its log. */
+    /** Otherwise it would be impossible to determine later whether the node had lost its Raft log. */
     @Test
     void no_marker_is_written_before_the_directory_of_the_log_is_there() throws Exception {
         RaftDirectory log =
@@ -154,7 +157,7 @@ class FoundingProcessTest {
         }
     }
 
-    /** All agents were ended right after one or two had founded. */
+    /** All agents were killed right after one or two of them had bootstrapped. */
     @Test
     void a_node_that_has_founded_waits_again_after_a_restart() throws Exception {
         nodes.waitForLaggards(Duration.ofMillis(300));
@@ -194,7 +197,7 @@ class FoundingProcessTest {
     @Test
     void a_slower_node_finishes_the_founding_of_the_others() throws Exception {
         nodes.foundAll();
-        // As if it had been killed after it had answered the others and before it had heard them.
+        // Simulate a node that was killed after it had answered the others, but before it received their answers.
         nodes.forgetMarkerButKeepWord("node-c");
         nodes.runKnowing("node-a", Participation.PARTICIPATION_NEVER);
 
@@ -209,7 +212,7 @@ class FoundingProcessTest {
         nodes.forgetMarkerButKeepWord("node-c");
 
         assertThat(nodes.refused(nodes.start("node-c", true, IMPATIENT)).message())
-                .as("the others have founded, and know nothing of the log yet")
+                .as("the other nodes have bootstrapped, but know nothing from the Raft log yet")
                 .contains("cannot tell yet whether node-c has taken part already");
         nodes.runKnowing("node-a", Participation.PARTICIPATION_POSSIBLE);
 
@@ -219,7 +222,7 @@ class FoundingProcessTest {
         assertThat(nodes.hasMarker("node-c")).isFalse();
     }
 
-    /** One invitation that was used on two machines, then one machine that was cloned before its first start. */
+    /** Covers one join token used on two machines, and one machine that was cloned before its first start. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void while_two_machines_wait_to_become_one_node_nothing_is_founded(boolean isCopy) throws Exception {
@@ -230,7 +233,7 @@ class FoundingProcessTest {
         Future<FoundingResult> twin = nodes.startTwin("node-b", Duration.ofSeconds(10));
         Future<FoundingResult> a = nodes.start("node-a", true, PATIENT);
         Future<FoundingResult> c = nodes.start("node-c", true, PATIENT);
-        // Else the three might be done before anybody has heard of the twin.
+        // Otherwise the three nodes might finish before any of them has seen the duplicate.
         nodes.awaitMeeting("node-b", List.of("node-a", "node-c"));
         Future<FoundingResult> b = nodes.start("node-b", true, PATIENT);
 

@@ -18,7 +18,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Agents that found one cluster, their questions in thousands of random orders. One of them has a twin that is not at its node's address. */
+/**
+ * Runs the probes of bootstrapping agents in many random orders. One agent has a duplicate that is not at its node's
+ * address.
+ */
 class FoundingScheduleTest {
     private static final List<NodeId> NODES = List.of(new NodeId("n1"), new NodeId("n2"), new NodeId("n3"));
     private static final Duration MEMORY = Duration.ofSeconds(5);
@@ -27,7 +30,7 @@ class FoundingScheduleTest {
 
     private long nanos;
 
-    /** One process, with its answers so far. */
+    /** One agent process, with the answers that it has received so far. */
     private final class Waiting {
         private final NodeId node;
         private final boolean isOlder;
@@ -50,7 +53,7 @@ class FoundingScheduleTest {
             return new FoundingFacts("demo", node, others, true, Optional.empty(), true, Optional.of(word));
         }
 
-        /** Asks the next one, or decides when all have answered. */
+        /** Probes the next node, or decides when all have answered. */
         void step(Map<NodeId, Waiting> addresses) {
             if (founded.isPresent()) {
                 return;
@@ -99,12 +102,12 @@ class FoundingScheduleTest {
         for (int seed = 0; seed < SCHEDULES; seed++) {
             Random random = new Random(seed);
             Map<NodeId, Waiting> addresses = new HashMap<>();
-            // n3 is always there to notice the twin; the others may be of an older release.
+            // n3 always runs the current version and detects the duplicate. The others may run an older version.
             NODES.forEach(node -> addresses.put(
                     node,
                     new Waiting(node, FoundingRecord.newWord(), !node.equals(NODES.get(2)) && random.nextInt(3) == 0)));
             Waiting original = Objects.requireNonNull(addresses.get(NODES.get(1)));
-            // A copied disk has the same word.
+            // A copied disk has the same bootstrap token.
             String word = random.nextBoolean() ? original.word.word() : FoundingRecord.newWord();
             Waiting twin = new Waiting(original.node, word, false);
             List<Waiting> all = new ArrayList<>(addresses.values());
@@ -112,17 +115,17 @@ class FoundingScheduleTest {
 
             run(random, all, addresses);
             waited += original.founded.isEmpty() ? 1 : 0;
-            assertThat(twin.founded).as("twin, seed " + seed).isEmpty();
+            assertThat(twin.founded).as("duplicate agent, seed " + seed).isEmpty();
             all.remove(twin);
             nanos += MEMORY.toNanos() + 1;
             run(random, all, addresses);
 
             assertThat(all.stream().map(process -> process.founded).distinct())
-                    .as("foundings, seed " + seed)
+                    .as("bootstrap results, seed " + seed)
                     .singleElement()
                     .satisfies(words -> assertThat(words).isPresent());
         }
-        assertThat(waited).as("foundings that waited for the twin to go").isGreaterThan(SCHEDULES / 4);
+        assertThat(waited).as("bootstraps that waited for the duplicate to stop").isGreaterThan(SCHEDULES / 4);
     }
 
     private void run(Random random, List<Waiting> all, Map<NodeId, Waiting> addresses) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.RepeatedTest;
 
 final class FoundingServerTest {
 
-    /** Often, because a socket that is closed a moment too late is still closed in time on most attempts. */
+    /** Repeated because a socket that is closed slightly too late is still closed in time on most attempts. */
     @RepeatedTest(20)
     void the_agent_takes_the_address_over_when_the_founding_has_ended() throws Exception {
         Address address = new Address("127.0.0.1", FreePorts.next());

@@ -58,7 +58,10 @@ class FoundingTest {
         }
     }
 
-    /** Two of three agents were started again in the moment in which the third one founded: it has no majority, and never will have without them. */
+    /**
+     * Two of three agents were restarted just as the third bootstrapped. It has no majority, and never will have one
+     * without them.
+     */
     @Test
     void who_has_founded_alone_is_not_waited_for_by_those_that_it_needs() {
         Claim self = new Claim(A, OWN, "10.0.0.1", true);
@@ -67,14 +70,14 @@ class FoundingTest {
         assertThat(decide(fresh(), alone, met(WORD_C, "c", self))).isInstanceOf(FoundingDecision.Found.class);
         for (ProbeAnswer other : List.of(SILENT, NO_BOOTSTRAP, met(WORD_C, "c"), alone)) {
             assertThat(decide(fresh(), alone, other))
-                    .as("others may have agreed on something, or will tell: %s", other)
+                    .as("other nodes may have committed something, or will report it: %s", other)
                     .isInstanceOf(FoundingDecision.Await.class);
         }
         assertThat(decide(fresh(), founded(ALL_WORDS, Past.NOT_KNOWN), met(WORD_C, "c", self)))
                 .isInstanceOf(FoundingDecision.Await.class);
     }
 
-    /** Of four disks that were set back to before the founding, none can tell what the fifth one knows. */
+    /** Four disks were restored to before the bootstrap, so none of them knows what the fifth node knows. */
     @Test
     void who_knows_of_a_vote_counts_more_than_those_that_have_forgotten_theirs() {
         Claim self = new Claim(A, OWN, "10.0.0.1", true);
@@ -113,7 +116,10 @@ class FoundingTest {
                 .isInstanceOf(FoundingDecision.Refuse.class);
     }
 
-    /** Of a node whose agent was ended in the founding, or whose disk was set back: only who has not voted can tell. */
+    /**
+     * The late agent was killed during the bootstrap, or its disk was restored. Only nodes that have not voted can rule
+     * out that it has voted.
+     */
     @Test
     void a_late_agent_takes_part_when_those_that_wait_for_it_leave_no_majority() {
         Claim self = new Claim(A, OWN, "10.0.0.1", true);
@@ -143,7 +149,7 @@ class FoundingTest {
         assertThat(decide(fresh(), met(WORD_B, "b", reached), met(WORD_C, "c", reached)))
                 .isInstanceOf(FoundingDecision.Found.class);
         assertThat(decide(fresh(), never(WORD_B), met(WORD_C, "c", reached)))
-                .as("an older agent tells nothing of it")
+                .as("an older agent does not report claims")
                 .isInstanceOf(FoundingDecision.Found.class);
         for (ProbeAnswer other : List.of(met(WORD_C, "c", asking), met(WORD_C, "c"))) {
             assertThat(decide(fresh(), met(WORD_B, "b", reached), other))
@@ -170,7 +176,7 @@ class FoundingTest {
                 .asString()
                 .startsWith("2 agents wait to become node-b, at 10.0.0.2 and 10.0.0.8");
         assertThat(decide(fresh(), SAME_FOUNDING, met(WORD_C, "c", self, b, rivalOfB)))
-                .as("it has been founded already")
+                .as("the cluster has already been bootstrapped")
                 .isInstanceOf(FoundingDecision.Found.class);
     }
 
@@ -300,7 +306,7 @@ class FoundingTest {
         assertThatThrownBy(() -> decideAlone(facts)).isInstanceOf(IllegalArgumentException.class);
     }
 
-    /** Every combination of the decisive facts keeps the promises that the whole package is for. */
+    /** Checks the package's safety guarantees for every combination of the relevant facts. */
     @Test
     void no_combination_founds_or_starts_where_it_must_not() {
         List<ProbeAnswer> answersOfB = answers(WORD_B);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node does on its own disks that is taken into a running cluster. */
+/** Tests what a node does on its own disks when it joins a running cluster. */
 class JoiningTest {
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
@@ -52,7 +52,7 @@ class JoiningTest {
         return JoinReply.newBuilder().setMember(MemberCodec.toProto(member)).build();
     }
 
-    /** What the coordinator says, which answers where node-a is. */
+    /** Runs a fake coordinator at the address of node-a that gives this response. */
     private void coordinate(Consumer<StreamObserver<JoinReply>> answer) throws Exception {
         nodes.run("node-a", new ClusterServiceGrpc.ClusterServiceImplBase() {
             @Override
@@ -109,7 +109,7 @@ class JoiningTest {
         assertThat(start().raftIncarnation()).isEqualTo(2);
     }
 
-    /** Every machine of the founding has been replaced since the node's file was written. */
+    /** All original machines of the cluster have been replaced since the node's configuration file was written. */
     @Test
     void a_first_start_asks_those_who_were_members_when_the_node_was_taken_in() throws Exception {
         Address member = nodes.runElsewhere(new ClusterServiceGrpc.ClusterServiceImplBase() {
@@ -144,7 +144,9 @@ class JoiningTest {
         assertThat(start().raftIncarnation()).isEqualTo(3);
     }
 
-    /** The agent was ended after it had made the directory, and before it had written down that it takes part. */
+    /**
+     * The agent was killed after it had created the Raft directory, but before it had recorded that it participates.
+     */
     @Test
     void a_first_start_that_was_broken_off_is_made_again() throws Exception {
         new Joining(nodes.config("node-c")).take(reply(2), List.of());

@@ -41,7 +41,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From a real log to the group of a recovery, and what a node that was left behind does. */
+/**
+ * Tests the move from a real Raft log to the group of a quorum recovery, and the behaviour of a node that was left
+ * behind.
+ */
 class RecoveryStartIT {
     private static final NodeId A = new NodeId("node-a");
     private static final NodeId B = new NodeId("node-b");
@@ -51,7 +54,7 @@ class RecoveryStartIT {
     private static final Duration DEADLINE = Duration.ofSeconds(10);
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** The files of three nodes whose cluster has had a primary; each test gets a copy. */
+    /** The files of three nodes whose cluster has had a primary. Each test gets a copy. */
     @TempDir
     static Path made;
 
@@ -140,7 +143,7 @@ class RecoveryStartIT {
         assertThat(proceed().recovery()).contains(order);
         assertThat(proceed().recovery()).contains(order);
         assertThat(nodes.marker("node-a").recovery()).isZero();
-        // The group never began: what it would have begun with is what the next recovery begins with.
+        // The first recovered group never started, so the next recovery starts from the same state.
         assertThat(work.make(Set.of(D), "ops").number()).isEqualTo(2);
     }
 
@@ -262,7 +265,7 @@ class RecoveryStartIT {
         return new RecoveryWork(config());
     }
 
-    /** As its only voter, so that it decides alone. */
+    /** Opens the Raft log with this node as its only voter, so that it can commit alone. */
     private static RatisClusterLog open(AgentConfig config, String recovery) throws Exception {
         int port = FreePorts.next();
         new RaftDirectory(config.directories().raft(), "demo", recovery).begin();

@@ -41,7 +41,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** Three nodes on loopback that can be started, wiped and started again; what has founded goes on answering, as an agent would. */
+/**
+ * Three nodes on the loopback interface that can be started, wiped and restarted. A node that has bootstrapped keeps
+ * responding to probes, as an agent would.
+ */
 final class ThreeNodes {
     private static final String CLUSTER = "demo";
     private static final List<String> NAMES = List.of("node-a", "node-b", "node-c");
@@ -68,7 +71,7 @@ final class ThreeNodes {
         return start(config(name), bootstrap, deadline);
     }
 
-    /** Another machine that takes itself for the same node, and is not where the others look for that. */
+    /** Starts a second machine that claims the same node name, but at an address that the other nodes do not know. */
     Future<FoundingResult> startTwin(String name, Duration deadline) {
         return start(config(name, twin(name), FreePorts.next()), true, deadline);
     }
@@ -77,7 +80,10 @@ final class ThreeNodes {
         laggards = time;
     }
 
-    /** An agent that takes part until all others have founded, and is ended before it has written down that it has, too. */
+    /**
+     * Simulates an agent that takes part until all other nodes have bootstrapped, and is killed before it writes its
+     * own marker.
+     */
     void vanishInTheFounding(String name) throws IOException, InterruptedException {
         NodeId node = new NodeId(name);
         FoundingRecord word = new FoundingRecord(CLUSTER, node, FoundingRecord.newWord(), new TreeSet<>());
@@ -104,7 +110,7 @@ final class ThreeNodes {
         }
     }
 
-    /** Returns when each of the others has met somebody who waits to become this node. */
+    /** Waits until each of the other nodes has seen a process that claims this node name. */
     void awaitMeeting(String name, List<String> others) {
         Map<NodeId, Address> addresses = new TreeMap<>();
         others.forEach(other -> addresses.put(new NodeId(other), new Address("127.0.0.1", apiPort(other))));
@@ -128,7 +134,7 @@ final class ThreeNodes {
         return new FoundingFiles(twin(name)).readMarker().isPresent();
     }
 
-    /** The twin's disk is a copy of the node's, from before the founding. */
+    /** Makes the twin's disk a copy of the node's from before the bootstrap. */
     void copyWordToTwin(String name) throws IOException {
         new FoundingFiles(twin(name)).writeWord(files(name).readWord().orElseThrow());
     }
@@ -174,7 +180,7 @@ final class ThreeNodes {
         throw new AssertionError("expected a refusal, found " + result);
     }
 
-    /** Every node that has founded goes down. */
+    /** Stops every node that has bootstrapped. */
     void stopAnswering() throws InterruptedException {
         for (FoundingResult.Proceed proceed : answering) {
             proceed.stopAnswering();
@@ -185,7 +191,7 @@ final class ThreeNodes {
         agents.forEach(ApiServer::close);
     }
 
-    /** The node's agent has got beyond the founding, and offers this. */
+    /** Simulates an agent that has completed the bootstrap and offers the given service. */
     void run(String name, BindableService service) throws Exception {
         stop(name);
         agents.add(ApiServer.start(
@@ -195,7 +201,7 @@ final class ThreeNodes {
                 AgentTransport.plaintext()));
     }
 
-    /** Somewhere that no node's file names. */
+    /** Offers the service at an address that is in no node's configuration. */
     Address runElsewhere(BindableService service) throws Exception {
         Address address = new Address("127.0.0.1", FreePorts.next());
         agents.add(
@@ -203,7 +209,7 @@ final class ThreeNodes {
         return address;
     }
 
-    /** The node's agent runs again, and knows this of whoever asks. */
+    /** Simulates a restarted agent that reports the given participation to every caller. */
     void runKnowing(String name, Participation participation) throws Exception {
         ProbeReply marker = ProbeResponder.of(running(name)).answer(ProbeRequest.getDefaultInstance());
         ProbeReply answer = marker.toBuilder().setParticipation(participation).build();
@@ -216,7 +222,7 @@ final class ThreeNodes {
         });
     }
 
-    /** The node's agent runs again: it answers from its marker. */
+    /** Simulates a restarted agent that responds to probes from its marker. */
     void answerAsRunning(String name) throws IOException {
         servers.add(FoundingServer.start(
                 config(name).listen().api(), ProbeResponder.of(running(name)), AgentTransport.plaintext()));
@@ -227,7 +233,7 @@ final class ThreeNodes {
                 CLUSTER, new NodeId(name), Set.of(), false, files(name).readMarker(), false, Optional.empty());
     }
 
-    /** The node goes down and loses its disks. */
+    /** Stops the node and deletes its disks. */
     void wipe(String name) throws IOException, InterruptedException {
         stop(name);
         delete(root.resolve(name));
@@ -255,7 +261,7 @@ final class ThreeNodes {
         }
     }
 
-    /** As after a start of the Raft server. */
+    /** Marks the Raft directory as if the Raft server had been started. */
     void runLog(String name) throws IOException {
         try (Stream<Path> groups = Files.list(config(name).directories().raft())) {
             for (Path group : groups.toList()) {
@@ -289,7 +295,7 @@ final class ThreeNodes {
         threads.shutdownNow();
         stopAnswering();
         if (!threads.awaitTermination(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            throw new AssertionError("a founding did not end");
+            throw new AssertionError("a bootstrap did not finish");
         }
     }
 

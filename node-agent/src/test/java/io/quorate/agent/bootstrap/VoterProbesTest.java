@@ -21,7 +21,7 @@ class VoterProbesTest {
     @TempDir
     private Path directory;
 
-    /** Secrets that were made on two hosts, and not copied from one to the other, are the usual mistake. */
+    /** A common mistake is to create the secrets on two hosts instead of copying them. */
     @Test
     void a_voter_with_another_authority_is_told_from_one_that_does_not_listen() throws Exception {
         TestAuthority own = TestAuthority.in(directory.resolve("own"));

@@ -46,7 +46,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From nothing to a founded cluster, and what everybody else gets who has, or had, an invitation. Real sockets, on addresses of loopback. */
+/**
+ * Tests the creation of a cluster from scratch, and the use of valid and spent join tokens. Uses real sockets on
+ * loopback addresses.
+ */
 class FoundAndJoinTest {
     private static final FoundingTiming TIMING =
             new FoundingTiming(Optional.empty(), Duration.ofMillis(50), Duration.ofSeconds(2), Duration.ofSeconds(30));
@@ -110,7 +113,7 @@ class FoundAndJoinTest {
                 "--witness=n2");
     }
 
-    /** What has to be typed on the second machine. */
+    /** Returns the join command that must be run on the second machine. */
     private static String[] line(Run founded) {
         return founded.out()
                 .lines()
@@ -121,7 +124,7 @@ class FoundAndJoinTest {
                 .orElseThrow(() -> new AssertionError(founded.all()));
     }
 
-    /** As the service is started: without an option. */
+    /** Starts the agent as the service does, without options. */
     private Future<FoundingResult> start(String machine) throws Exception {
         AgentConfig config = ConfigFile.read(file(machine), Map.of()).config();
         OwnTransport transport = OwnTransport.of(config, FoundingProcess.mayFound(config, false));
@@ -160,8 +163,8 @@ class FoundAndJoinTest {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)))
                     .isEqualTo("rw-------");
         }
-        assertThat(run("db2", line).exit()).as("the same again").isZero();
-        assertThat(line(found())).as("new lines while the first waits").isEqualTo(line);
+        assertThat(run("db2", line).exit()).as("repeating the join command").isZero();
+        assertThat(line(found())).as("repeating init while the first node waits").isEqualTo(line);
 
         Future<FoundingResult> second = start("db2");
         proceeds(first);
@@ -188,7 +191,7 @@ class FoundAndJoinTest {
 
     @Test
     void a_node_listens_everywhere_that_knows_its_own_name_as_a_loopback_address() throws IOException {
-        // One that is none to the eye, as the name of a Debian host by its /etc/hosts.
+        // 127.1 is a loopback address that does not look like one, like a Debian host's own name in /etc/hosts.
         Run founded = run("db1", "init", "demo", "n1=127.1", "n2=127.0.0.2", "--api-port=7401");
 
         assertThat(founded.exit()).as(founded.all()).isZero();

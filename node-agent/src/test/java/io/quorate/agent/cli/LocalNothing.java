@@ -15,31 +15,31 @@ final class LocalNothing implements DataDirectoryWork {
 
     @Override
     public Report checkAdoption(AgentConfig config) {
-        throw new AssertionError("not asked for");
+        throw new AssertionError("unexpected call");
     }
 
     @Override
     public Report release(AgentConfig config) {
-        throw new AssertionError("not asked for");
+        throw new AssertionError("unexpected call");
     }
 
     @Override
     public Report releaseCopy(Optional<Path> own, Path copy) {
-        throw new AssertionError("not asked for");
+        throw new AssertionError("unexpected call");
     }
 
     @Override
     public Report restore(AgentConfig config, RestorePoint point, Consumer<String> news) {
-        throw new AssertionError("not asked for");
+        throw new AssertionError("unexpected call");
     }
 
     @Override
     public Report takeBack(AgentConfig config) {
-        throw new AssertionError("not asked for");
+        throw new AssertionError("unexpected call");
     }
 
     @Override
     public boolean endServer(AgentConfig config) {
-        throw new AssertionError("not asked for");
+        throw new AssertionError("unexpected call");
     }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** What root asks for, with a stand-in for the launcher. */
+/** Tests commands that root runs on behalf of the owning user, with a fake launcher. */
 class OwnersProgramTest {
     private static final String HOME = "quorate.home";
     private static final int NOBODY = 65_534;
@@ -33,7 +33,7 @@ class OwnersProgramTest {
 
     @BeforeEach
     void lay_out_a_distribution() throws IOException {
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root can become somebody else");
+        assumeTrue("root".equals(System.getProperty("user.name")), "only root can switch to another user");
         homeBefore = System.getProperty(HOME, "");
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
         Path launcher = Files.createDirectories(folder.resolve("bin")).resolve("quorate-agent");
@@ -76,7 +76,7 @@ class OwnersProgramTest {
         assertThat(secrets).isEmptyDirectory();
     }
 
-    /** It has neither data nor a log. */
+    /** Such an agent has neither a data directory nor a Raft log. */
     @Test
     void an_agent_that_waits_for_others_is_stopped_by_its_user_too() throws Exception {
         Path file = Files.writeString(folder.resolve("agent.yaml"), """

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Whatever keeps agents running has to know after which codes none is wanted. */
+/** Checks that every supervisor of the agent knows the exit codes after which it must not restart the agent. */
 class AgentExitTest {
     private static final Path DEPLOY = Path.of("../deploy/src/main");
     private static final Set<String> FINAL = Stream.of(

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a person gets to read: place, key, value found, what is allowed. */
+/** Tests the configuration errors that the operator sees: location, key, actual value and expected value. */
 class ConfigProblemsTest {
     @TempDir
     Path directory;

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A healthy three-node configuration as text; a test changes what it is about. */
+/** Builds a valid three-node configuration as text, which each test then modifies. */
 final class ConfigText {
     private static final String HEALTHY = """
             cluster: demo
@@ -28,7 +28,11 @@ final class ConfigText {
     private final Map<String, String> environment = new TreeMap<>();
     private String text = HEALTHY;
 
-    /** @param directory where the file is written */
+    /**
+     * Creates the default configuration.
+     *
+     * @param directory the directory in which the file is written
+     */
     ConfigText(Path directory) {
         this.file = directory.resolve("agent.yaml");
     }
@@ -73,7 +77,7 @@ final class ConfigText {
         return read().config();
     }
 
-    /** The problems without the name of the file, in the order they were told. */
+    /** Returns the problems in the order reported, with the file name replaced by FILE. */
     List<String> problems() {
         try {
             read();
@@ -85,7 +89,7 @@ final class ConfigText {
         }
     }
 
-    /** Like {@code problems}, for exactly one. */
+    /** Returns the only problem, and fails unless there is exactly one. */
     String problem() {
         List<String> problems = problems();
         return Optional.of(problems)

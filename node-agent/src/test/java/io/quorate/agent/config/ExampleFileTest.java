@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The example file is complete, true and usable. */
+/** Checks that the example file is complete, correct and usable. */
 class ExampleFileTest {
     private static final Path EXAMPLE = Path.of("src/main/example/quorate-agent.example.yaml");
 
@@ -79,7 +79,7 @@ class ExampleFileTest {
                 && comment.endsWith("Default: " + setting.defaultText() + ".");
     }
 
-    /** The line before each mention of a key. */
+    /** Returns the line before each occurrence of a key. */
     private List<String> commentsBefore(String key) {
         List<String> comments = new ArrayList<>();
         for (int i = 1; i < lines.size(); i++) {

@@ -202,7 +202,7 @@ class StartChecksTest {
     @Test
     void a_broken_disk_does_not_keep_the_agent_from_its_vote() throws ConfigException, IOException {
         machine.busy.add(5432);
-        // Stands for what cannot be read.
+        // A directory in place of the file simulates a read error.
         Files.createDirectory(data.resolve("postmaster.pid"));
 
         assertThat(failures()).isEmpty();

@@ -42,7 +42,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The coordinator's policy. Every grant that it proposes is also put to the state machine: a refused one would be a livelock. */
+/**
+ * Tests the coordinator's rules. Every proposed grant is also applied to the state machine, because a rejected grant
+ * would cause a livelock.
+ */
 class ClusterRulesTest {
 
     @Test
@@ -124,7 +127,7 @@ class ClusterRulesTest {
                 .build();
         assertThat(granted(heard(ClusterStates.expired(), silent, cut(NODE_C, EPOCH, at(2, "0/4000000"))))
                         .holder())
-                .as("without a word of the other")
+                .as("when the delayed standby has not promised")
                 .isEqualTo(NODE_C);
         assertThat(granted(heard(ClusterStates.expired(), Duration.ofSeconds(6), late(NODE_A)))
                         .holder())
@@ -385,7 +388,7 @@ class ClusterRulesTest {
         assertThat(granted(leadingFor(bothData, Duration.ZERO)).holder()).isEqualTo(NODE_B);
     }
 
-    /** node-w in the place of node-c. */
+    /** Returns the state with the witness node-w in place of node-c. */
     private static ClusterState withWitness(ClusterState state) {
         return state.change()
                 .members(

@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Every combination of facts that can be decisive together, some two million. What cannot matter is held still: renewals of a lease
- * that is another's, the receiver of a server that is no standby, the lineage where no other primary is recorded, and each {@link Fact} out
- * of its scope.
+ * Enumerates every combination of facts that can affect a decision together, about two million in total. Irrelevant
+ * inputs are held constant: the renewal state when another node holds the lease, the WAL receiver of a server that is
+ * not a standby, the lineage when no other primary is recorded, and each {@link Fact} outside its scope.
  */
 final class FactSpace {
     private FactSpace() {}
@@ -41,7 +41,7 @@ final class FactSpace {
         visitor.accept(deadLog());
     }
 
-    /** All that can be so together. */
+    /** Returns all sets of boolean facts that are possible for this lease state and server state. */
     private static List<FactSet> others(Standing standing, Server server) {
         List<Fact> open = Arrays.stream(Fact.values())
                 .filter(fact -> fact.scope().covers(standing, server))
@@ -67,7 +67,10 @@ final class FactSpace {
                         .noneMatch(fact -> fact.scope() == Fact.Scope.BESIDE_PRIMARY && facts.has(fact));
     }
 
-    /** Nothing is begun beside an operation, and a server that does not run is only asked for its place. */
+    /**
+     * Returns the operator requests to try. No request starts during an operation, and only a rebuild applies to a
+     * server that is not running.
+     */
     private static List<ServerRequest> orders(Server server, Work work) {
         if (work != Work.IDLE) {
             return List.of(ServerRequest.NONE);
@@ -120,7 +123,7 @@ final class FactSpace {
             }
         }
 
-        /** A standby in a doubt or after one, and a holder that nobody answers. */
+        /** Visits a standby during or after a suspicion, and a lease holder to which no other node responds. */
         private void visitEager(Consumer<NodeFacts> visitor) {
             if (standing.renews() || standing == Standing.NOT_TOLD_SAFE) {
                 FactSet unheard = FactSet.of(Fact.UNHEARD, Fact.PROMOTION_RECORDED, Fact.FENCE_STANDS, Fact.MAY_ADMIT);
@@ -156,7 +159,7 @@ final class FactSpace {
                     : List.of(Lineage.NOT_TOLD);
         }
 
-        /** A node that somebody has stopped. */
+        /** Visits a node that an operator is stopping. */
         private void visitStopping(List<Renewal> renewals, Consumer<NodeFacts> visitor) {
             for (boolean fenceStands : new boolean[] {false, true}) {
                 FactSet facts = FactSet.of(Fact.STOPPING, Fact.PROMOTION_RECORDED)
@@ -166,7 +169,7 @@ final class FactSpace {
             }
         }
 
-        /** A cluster that is being released, or was: then nobody holds the lease. */
+        /** Visits a cluster that is being detached, or has been detached and therefore has no lease holder. */
         private void visitEnding(List<Renewal> renewals, Consumer<NodeFacts> visitor) {
             if (standing.isMine() && !standing.renews()) {
                 return;
@@ -178,7 +181,7 @@ final class FactSpace {
             }
         }
 
-        /** A server that an operator looks after. */
+        /** Visits a node in maintenance mode. */
         private void visitOperators(Consumer<NodeFacts> visitor) {
             FactSet operators = FactSet.of(Fact.IN_MAINTENANCE);
             for (boolean isPaused : new boolean[] {false, true}) {

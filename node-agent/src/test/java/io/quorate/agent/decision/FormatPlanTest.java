@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A cluster of node-a, node-b and node-c, which uses the first format. */
+/** Tests the format plan with a cluster of node-a, node-b and node-c that uses the first format version. */
 class FormatPlanTest {
     private static final int FIRST = ClusterState.FIRST_FORMAT_VERSION;
     private static final int LATEST = ClusterState.FORMAT_VERSION;

@@ -34,13 +34,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** node-b, whose primary is node-a. */
+/** Tests the lineage evaluation on the standby node-b, whose primary is node-a. */
 class LineageReadingTest {
     private static final Epoch EPOCH = ClusterStates.EPOCH;
     private static final Duration SHORT = NodeFactsReader.LONGEST_WITHOUT_STREAM;
     private static final Duration LONG = SHORT.plusMillis(1);
     private static final WalPosition IN_LINE = ClusterStates.position("0/3000000");
-    /** After the fork of {@link ClusterStates#healthy}. */
+    /** A position after the fork point of {@link ClusterStates#healthy}. */
     private static final WalPosition DIVERGED = ClusterStates.position(1, "0/2000008");
 
     private static final WalPosition FORGOTTEN = ClusterStates.position(3, "0/3000000");
@@ -48,7 +48,7 @@ class LineageReadingTest {
 
     private final ClusterState state = ClusterStates.healthy();
 
-    /** The oldest promotion that it remembers opened timeline 10. */
+    /** A state whose oldest recorded promotion created timeline 10. */
     private final ClusterState later = state.change()
             .history(List.of(new Promotion(
                     EPOCH,

@@ -52,7 +52,7 @@ class NodeFactsReaderTest {
     private static final Epoch NEXT = ClusterStates.EPOCH.next();
     private static final Timeline RECORDED = new Timeline(5);
     private static final Duration LIMIT = NodeFactsReader.LONGEST_SILENCE;
-    /** Commits of node-a wait for node-b. */
+    /** A state in which node-b is the only synchronous standby of node-a. */
     private static final ClusterState ONLY_B = with(
             ClusterStates.quorum(ClusterStates.healthy()),
             ClusterStates.established(
@@ -365,7 +365,7 @@ class NodeFactsReaderTest {
                 false);
     }
 
-    /** In the epoch after that, on the next timeline. */
+    /** Returns the state after the given node was promoted in the next epoch, on the next timeline. */
     private static ClusterState promoted(ClusterState state, NodeId holder) {
         Promotion promotion = new Promotion(
                 NEXT, 1, holder, new Timeline(3), ClusterStates.TIMELINE, Lsn.parse("0/3000000"), "a test", 0);
@@ -412,7 +412,7 @@ class NodeFactsReaderTest {
         return server(state(PauseState.Kind.RUNNING), process, writesHang, time);
     }
 
-    /** What the server counts as when this has been seen of it for so long. */
+    /** Returns the server state that results when this observation has lasted for the given time. */
     private static Server server(ClusterState state, ServerProcess process, boolean writesHang, Duration time) {
         ServerObservation seen = seen(process, RECORDED, writesHang);
         NodeMemory memory = new LoopPast().saw(seen, time).remembered();

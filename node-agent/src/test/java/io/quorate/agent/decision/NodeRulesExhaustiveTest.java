@@ -24,12 +24,12 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /**
- * Walks through every combination of the facts that can be decisive together ({@link FactSpace}). The decisions are made once: they
- * cost far more than to look at them.
+ * Checks the node rules against every combination of facts that can affect a decision together ({@link FactSpace}). The
+ * decisions are computed once, because computing them costs far more than checking them.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 class NodeRulesExhaustiveTest {
-    /** In the order of the walk. */
+    /** The decisions, in the order in which {@link FactSpace} visits the facts. */
     private final List<NodeDecision> decisions = decideEverywhere();
 
     @Test
@@ -168,7 +168,7 @@ class NodeRulesExhaustiveTest {
         });
     }
 
-    /** The same, if the server let the agent in. */
+    /** Returns the same facts for a primary that responds normally to the agent. */
     private static NodeFacts asSeen(NodeFacts facts) {
         return changed(facts, Server.PRIMARY, facts.others());
     }
@@ -204,8 +204,8 @@ class NodeRulesExhaustiveTest {
                 return facts.server() != Server.SLOW_STANDBY
                         || action != NodeAction.END_AT_ONCE
                         || facts.standing() == Standing.NO_MEMBER
-                        // A failed restart in place must end. Only a server that is known to be read-only can release
-                        // instead.
+                        // A failed restart in place must be stopped by a kill, unless the server is known to be
+                        // read-only and the lease can be released instead.
                         || facts.is(Fact.RESTART_OVERDUE)
                         || NodeRules.decide(facts)
                                 .equals(NodeRules.decide(changed(facts, Server.STANDBY, facts.others())));
@@ -231,7 +231,7 @@ class NodeRulesExhaustiveTest {
                 || (action != NodeAction.RENEW && action != NodeAction.RENEW_TO_RESUME));
     }
 
-    /** It is read only then. */
+    /** The fact is evaluated only when the server is down. */
     @Test
     void that_a_standby_could_take_over_decides_nothing_unless_the_server_is_down() {
         everywhere((facts, action) -> {
@@ -298,7 +298,10 @@ class NodeRulesExhaustiveTest {
                 || (facts.is(Fact.PAUSED) && action == NodeAction.RESTORE_FENCE));
     }
 
-    /** A dead log ends the agent, as does who stops the node; whoever ends servers then leaves these out. */
+    /**
+     * The agent may still exit because its Raft log failed or the node is being stopped. Those code paths skip a
+     * foreign server when they kill PostgreSQL.
+     */
     @Test
     void what_is_not_the_clusters_is_neither_ended_started_fenced_changed_nor_replaced() {
         everywhere((facts, action) -> facts.server() != Server.FOREIGN
@@ -309,7 +312,7 @@ class NodeRulesExhaustiveTest {
                 });
     }
 
-    /** Also while a resume waits for it: nobody else could end that. */
+    /** This also applies while a resume is waiting for the holder, because nothing else could complete the resume. */
     @Test
     void a_holder_without_the_clusters_data_gives_the_lease_back() {
         everywhere((facts, action) -> facts.server() != Server.FOREIGN
@@ -333,7 +336,9 @@ class NodeRulesExhaustiveTest {
                 });
     }
 
-    /** Until the log has ended the cluster: the data are fenced, and nobody else may have the lease. */
+    /**
+     * Until the Raft log records the detach as finished, the data stays fenced and no other node may hold the lease.
+     */
     @Test
     void a_holder_whose_data_are_given_back_keeps_the_lease_and_begins_nothing_else() {
         everywhere((facts, action) -> !facts.is(Fact.GIVEN_BACK)

@@ -8,7 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Keeps {@code node-agent/rules.md} true to the books; {@code -Drules.rewrite=true} writes it anew. */
+/**
+ * Checks that {@code node-agent/rules.md} matches the rule tables. {@code -Drules.rewrite=true} regenerates the file.
+ */
 class RulesDocumentTest {
     private static final Path DOCUMENT = Path.of("rules.md");
 
@@ -23,30 +25,30 @@ class RulesDocumentTest {
 
     private static String print() {
         StringBuilder text = new StringBuilder("""
-                # The rule books
-
-                Generated from the code; a test keeps it so. In each book the first rule that holds wins.
-
-                ## Every node about itself
-
-                | rule | when | then |
-                |---|---|---|
-                """);
+            # Rule tables
+            
+            This page is generated from the code, and a test checks that it is current. In each table, the first matching rule wins.
+            
+            ## Rules that every node applies to itself
+            
+            | rule | description | action |
+            |---|---|---|
+            """);
         for (NodeRule rule : NodeRules.rules()) {
             text.append("| %s | %s | `%s` |%n".formatted(rule.id(), rule.sentence(), rule.action()));
         }
-        text.append("\n## The coordinator about the cluster\n\n| rule | what |\n|---|---|\n");
+        text.append("\n## Rules that the coordinator applies to the cluster\n\n| rule | description |\n|---|---|\n");
         text.append(
-                "| C00 | the group leads a cluster that is not founded: propose its name, members and settings |\n");
+                "| C00 | the Raft group has a leader, but the cluster has not been created: propose its name, members and settings |\n");
         for (ClusterRule rule : ClusterRules.rules()) {
             text.append("| %s | %s |%n".formatted(rule.id(), rule.sentence()));
         }
-        text.append("\n## What operators are refused otherwise\n\n| rule | what |\n|---|---|\n");
+        text.append("\n## Requirements for operator requests\n\n| rule | description |\n|---|---|\n");
         for (OperatorRule rule : OperatorRule.values()) {
             text.append("| %s | %s |%n".formatted(rule.id(), rule.sentence()));
         }
         text.append(
-                "\nWhat each asks for, in the order in which it is looked at:\n\n| rule | condition |\n|---|---|\n");
+                "\nThe conditions of each rule, in the order in which they are checked:\n\n| rule | condition |\n|---|---|\n");
         for (OperatorRule rule : OperatorRule.values()) {
             rule.conditions().forEach(each -> text.append("| %s | %s |%n".formatted(rule.id(), each)));
         }

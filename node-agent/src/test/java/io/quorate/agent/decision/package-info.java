@@ -1,4 +1,4 @@
-/** Tests of the rule books: pure, fast, and the place to read what the policy is. */
+/** Tests the rule tables. The tests are fast, have no side effects, and are the best place to read the policy. */
 @NullMarked
 package io.quorate.agent.decision;
 

@@ -81,7 +81,7 @@ class CopiedDataTest {
                         refused -> assertThat(refused.reason()).contains("it has no PG_VERSION"));
     }
 
-    /** A snapshot and rsync keep links: a server in the copy would write into the node's own WAL. */
+    /** A snapshot and rsync preserve symbolic links, so a server in the copy would write to the node's own WAL. */
     @Test
     void a_copy_whose_links_lead_into_the_data_of_a_node_is_refused() throws IOException {
         Path wal = Files.createDirectories(directory.resolve("wal"));
@@ -93,12 +93,12 @@ class CopiedDataTest {
 
         ActionResult<List<String>> released = release(own);
 
-        assertThat(placeholder).as("a file of the node's").exists();
+        assertThat(placeholder).as("a file that belongs to the node").exists();
         assertThat(released).isInstanceOf(ActionResult.Failed.class);
         assertThat(new StandingFence(copy).stands()).isTrue();
     }
 
-    /** Its agent is stopped, and has another file than the one that was read. */
+    /** The node's agent is stopped, and uses a different configuration file than the one that was read. */
     @Test
     void the_data_of_a_node_are_no_copy_when_its_configuration_is_not_known() throws Exception {
         Path state = Files.createDirectories(directory.resolve("state"));
@@ -119,7 +119,10 @@ class CopiedDataTest {
         assertThat(new StandingFence(copy).stands()).isTrue();
     }
 
-    /** PostgreSQL takes the number of any server on this host for the copy's, such as the node's, and does not start. */
+    /**
+     * PostgreSQL would mistake the process ID of any server on this host, such as the node's, for the copy's, and
+     * refuse to start.
+     */
     @Test
     void a_snapshot_of_a_running_server_does_not_name_its_process_any_more() throws IOException {
         Files.writeString(

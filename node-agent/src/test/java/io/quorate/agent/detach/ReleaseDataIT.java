@@ -25,7 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A primary's data leave Quorate for good: an ordinary start is writable, keeps no WAL for anybody, and stays so. */
+/**
+ * Tests detaching a primary's data directory from Quorate. After an ordinary start, the server is writable, stays
+ * writable, and retains no WAL for the former standbys.
+ */
 class ReleaseDataIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Path SCRIPT = Path.of("src/main/guard/guard.sh");
@@ -103,7 +106,7 @@ class ReleaseDataIT {
         }
         LocalPostgresServer blind = nextAgent();
         blind.close();
-        assertThat(blind.observe().process()).as("before any look has ended").isEqualTo(ServerProcess.FOREIGN);
+        assertThat(blind.observe().process()).as("before the first observation has finished").isEqualTo(ServerProcess.FOREIGN);
         assertThat(sql("INSERT INTO kept DEFAULT VALUES")).isEqualTo("INSERT 0 1");
         assertThat(a.failed(release().undo(LIMIT))).contains("a server runs");
         byHand("pg_ctl", "stop", "-w", "-m", "fast", "-D", a.settings().data().toString());
@@ -130,7 +133,10 @@ class ReleaseDataIT {
         }
     }
 
-    /** They lie on the timeline of the cluster's primary: the node would count as further than others, or follow with rows of its own. */
+    /**
+     * Such writes are on the timeline of the cluster's primary. The node would appear to be ahead of the others, or
+     * would follow the primary with extra rows.
+     */
     @Test
     void writes_that_were_made_without_the_cluster_do_not_come_into_it() throws IOException {
         a.done(release().release(LIMIT));
@@ -147,7 +153,7 @@ class ReleaseDataIT {
         assertThat(a.incarnation()).isEmpty();
     }
 
-    /** Nobody knows whether somebody has started a writable server meanwhile. */
+    /** Without the fence, a writable server may have been started in the meantime. */
     @Test
     void data_that_had_lost_their_fence_are_given_back_for_good() throws IOException {
         assertThat(a.incarnation()).isPresent();
@@ -161,7 +167,10 @@ class ReleaseDataIT {
         }
     }
 
-    /** It repeats the options of the last start, which were an agent's: the server would be taken for one of its own. */
+    /**
+     * {@code pg_ctl restart} reuses the options of the last start, which an agent made. The server would then be
+     * mistaken for one that the agent manages.
+     */
     @Test
     void a_restart_of_released_data_does_not_go_by_the_agents_last_start() throws IOException {
         long system = a.look().systemIdentifier().orElseThrow();
@@ -177,7 +186,10 @@ class ReleaseDataIT {
         assertThat(new StandingFence(a.settings().data()).isMarked()).isFalse();
     }
 
-    /** The first release left the record of the incarnation, and who removes a fence by hand does, too. */
+    /**
+     * The first Quorate version left the incarnation record in place, and so does an operator who removes the fence
+     * manually.
+     */
     @Test
     void writes_behind_the_clusters_back_are_not_taken_back_where_only_the_fence_was_removed() throws IOException {
         new StandingFence(a.settings().data()).removeForGood();
@@ -188,7 +200,7 @@ class ReleaseDataIT {
         assertThat(a.failed(release().undo(LIMIT))).contains("nobody knows what was written");
     }
 
-    /** The cluster's data are elsewhere. */
+    /** The cluster's data directory has been moved elsewhere. */
     @Test
     void somebody_elses_data_in_their_place_stay_as_they_are_and_no_guard_is_left() throws IOException {
         try (LocalPostgresServer agent = nextAgent()) {
@@ -215,7 +227,10 @@ class ReleaseDataIT {
         return new ReleaseData(a.settings(), a.account(), a.processes(), guard);
     }
 
-    /** With all that it shares, as the agent puts it together. The setting by which a node was adopted stays in its file. */
+    /**
+     * Creates a server adapter with the shared components that a real agent would use. Adoption stays enabled, because
+     * that setting remains in the configuration file of an adopted node.
+     */
     private LocalPostgresServer nextAgent() {
         OwnData own = OwnData.in(a.settings().data(), a.settings().state(), true);
         DataDirectoryProcesses processes =
@@ -223,7 +238,7 @@ class ReleaseDataIT {
         return new LocalPostgresServer(a.settings(), a.account(), processes, own);
     }
 
-    /** As a service would that knows nothing of Quorate. */
+    /** Starts the server as a service that does not know about Quorate would. */
     private void startByHand() throws IOException {
         Files.writeString(
                 a.dataFile("postgresql.conf"),

@@ -85,7 +85,7 @@ class ReplicatedJournalTest {
 
         log.answering(this::apply);
 
-        // Some of the oldest may have been on their way when the others came.
+        // Some of the oldest notes may already have been in flight when the others arrived.
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(recorded())
                         .extracting(LoggedDecision::what)
@@ -117,7 +117,7 @@ class ReplicatedJournalTest {
         await().atMost(PATIENCE).untilAsserted(() -> assertThat(recorded()).hasSize(10));
     }
 
-    /** As the replicated log does: applied, and seen here at once. */
+    /** Applies the command like the Raft log does, and makes the new state visible immediately. */
     private synchronized ProposalOutcome apply(ClusterCommand command) {
         ClusterState before = requireNonNull(log.applied()).state();
         Transition transition = ClusterStateMachine.apply(before, command);

@@ -152,7 +152,7 @@ class DeadlineFenceTest {
         lease.applied(lease.beginRenewal(), DURATION, MARGIN);
     }
 
-    /** The fence's own clock, which tells how often it was asked. */
+    /** Returns a clock for the fence that counts how often it is read. */
     private BootClock countingClock() {
         return () -> {
             looks.incrementAndGet();
@@ -169,7 +169,10 @@ class DeadlineFenceTest {
         await("fenced").atMost(PATIENCE).until(fenced::get, count -> count == times);
     }
 
-    /** A deadline that is done is not looked at any more: the next one's count tells that nothing was fenced meanwhile. */
+    /**
+     * Waits until no more fencing occurs. A finished deadline is no longer polled, so the polls of a new deadline are
+     * used to show that.
+     */
     private void awaitQuiet() {
         await().atMost(PATIENCE).until(() -> {
             int before = fenced.get();

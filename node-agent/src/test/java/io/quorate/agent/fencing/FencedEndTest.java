@@ -73,7 +73,7 @@ class FencedEndTest {
     void it_waits_for_no_promotion_that_stands_still_with_the_fence_lowered() throws IOException {
         StandingFence promotions = fence;
         promotions.lower();
-        // The promotion's thread is inside one of the fence's methods, and never leaves it.
+        // This simulates a promotion thread that is stuck inside one of the fence's methods.
         synchronized (promotions) {
             CompletableFuture<Boolean> ended = CompletableFuture.supplyAsync(end::getAsBoolean);
             assertThat(ended).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(true);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The guard against a real server that is busy committing, as the user that PostgreSQL runs as. */
+/** Tests the guard against a real server that is busy committing, running as the PostgreSQL user. */
 @Timeout(300)
 class GuardIT {
     private static final Logger LOG = LoggerFactory.getLogger(GuardIT.class);
@@ -51,7 +51,7 @@ class GuardIT {
 
     @AfterEach
     void stop() {
-        // Those that they have started for each other as well.
+        // This also kills guards that were started by the other guard.
         GuardProcesses.end(lease);
         server.close();
     }
@@ -76,7 +76,7 @@ class GuardIT {
         assertThat(server.sql("INSERT INTO t VALUES (2)")).contains("read-only transaction");
         assertThat(server.sql("SELECT pg_promote(false)")).isNotBlank();
         StandInServer.awaitTrue(
-                "the end of a server that was promoted by hand",
+                "the kill of a server that was promoted manually",
                 () -> processes.all().isEmpty());
         server.start();
         assertThat(server.sql("SELECT pg_is_in_recovery()").strip()).isEqualTo("t");
@@ -86,7 +86,7 @@ class GuardIT {
     void a_guard_that_cannot_start_a_process_still_ends_the_server() throws Exception {
         assumeTrue(System.getProperty("user.name").equals("root"), "the server's user has no other processes");
         guard.markNoLease();
-        // The guard itself is the one process that is allowed.
+        // The limit allows only the guard's own process.
         long pid = startGuard(GuardScene.FIRST, List.of("prlimit", "--nproc=1:10000"));
         server.startInsertLoop();
 
@@ -100,11 +100,14 @@ class GuardIT {
         assertThat(StandInServer.isLiving(pid)).isTrue();
     }
 
-    /** It does not wait for a process, as its shell would; the other shell, in which the fence is raised, survives that it gets none. */
+    /**
+     * Unlike bash, the guard does not wait for a process slot. The other shell, in which it raises the fence, survives
+     * a failed fork.
+     */
     @Test
     void a_guard_that_may_start_no_process_any_more_acts_in_the_quick_shell_and_survives() throws Exception {
         assumeTrue(System.getProperty("user.name").equals("root"), "the server's user has no other processes");
-        assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "there is no quick shell");
+        assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "bash is not installed");
         guard.markNoLease();
         long pid = startGuard(GuardScene.FIRST, List.of("prlimit", "--nproc=10000:10000"));
         server.startInsertLoop();

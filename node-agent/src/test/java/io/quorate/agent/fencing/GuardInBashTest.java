@@ -14,11 +14,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where {@code sh} is bash, as on RHEL, a guard that asks for a process and gets none stands still for up to 15 s. */
+/** Tests the guard where {@code sh} is bash, as on RHEL. There, a guard whose fork fails stalls for up to 15 s. */
 class GuardInBashTest {
     private static final Path BASH = Path.of("/bin/bash");
 
-    /** Longer than the silence after which a guard would start the other one again. */
+    /** This is longer than the silence after which a guard would restart the other one. */
     private static final Duration AHEAD = Duration.ofSeconds(3);
 
     private static final Duration LATE = Duration.ofSeconds(5);

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the guard does with what stands in the lease directory. */
+/** Tests how the guard reacts to the contents of the lease directory. */
 @Timeout(120)
 class GuardOrdersTest {
-    /** Far more than the guard needs, for a machine that is busy. */
+    /** This is far more than the guard needs, to allow for a busy machine. */
     private static final Duration LATEST = Duration.ofSeconds(20);
 
     private GuardScene scene;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What each of the two guards is there for: that the other is killed, and the agent sees nothing of it. */
+/** Tests the reason for having two guards: one of them may be killed without the agent noticing. */
 @Timeout(120)
 class GuardPairTest {
     private GuardScene scene;
@@ -138,11 +138,11 @@ class GuardPairTest {
         scene.awaitFence();
         scene.kill(GuardScene.FIRST);
 
-        assertThat(scene.guard.complete()).as("left to the other").isFalse();
+        assertThat(scene.guard.complete()).as("the other guard restarts it").isFalse();
 
         scene.kill(GuardScene.SECOND);
         scene.guard.markNoLease();
-        assertThat(scene.guard.complete()).as("left to the book").isFalse();
+        assertThat(scene.guard.complete()).as("the rule table restarts them").isFalse();
         assertThat(scene.guard.isAlive()).isFalse();
     }
 

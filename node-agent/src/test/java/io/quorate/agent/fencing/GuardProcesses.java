@@ -8,30 +8,33 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** The guards of a lease directory, found by their arguments, whether they hold a seat or not. */
+/** Finds the guards of a lease directory by their command lines, whether or not they hold a seat. */
 public final class GuardProcesses {
     private static final Set<String> FENCE_PROGRAMS = Set.of("mkdir", "rm");
 
     private GuardProcesses() {}
 
-    /** Those that live, their forked children not counted. */
+    /** Returns the live guards, excluding their forked children. */
     static Set<Long> living(Path lease) {
         return all(lease).stream().filter(GuardScene::isLeaderOfSession).collect(Collectors.toSet());
     }
 
     /**
-     * Kills them, and whatever they were about to start. A guard that was only dismissed writes into the lease directory for another
-     * round, which is too long for whoever removes it next.
+     * Kills the guards and any process that they were starting. A guard that is only dismissed writes to the lease
+     * directory for another round, which would interfere with removing it.
      */
     public static void end(Path lease) {
-        StandInServer.awaitTrue("the end of all guards of " + lease, () -> {
+        StandInServer.awaitTrue("the exit of all guards of " + lease, () -> {
             Set<Long> left = all(lease);
             left.forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
             return left.isEmpty();
         });
     }
 
-    /** A program that a guard has run for the fence outlives it for a moment, and writes into the data directory beside the lease. */
+    /**
+     * Returns true for a program that a guard started to raise the fence. It outlives the guard briefly, and writes to
+     * the data directory next to the lease directory.
+     */
     private static boolean raisesFence(long pid, Path lease) {
         List<String> arguments = ProcessStatus.argumentsOf(pid);
         String beside = lease.resolveSibling("").toString();
@@ -41,7 +44,7 @@ public final class GuardProcesses {
     }
 
     private static Set<Long> all(Path lease) {
-        // A guard executes itself anew after its first round.
+        // A guard re-executes itself after its first round.
         Predicate<Long> isOfLease = pid -> (GuardScene.isLeaderOfSession(pid)
                         ? ProcessStatus.settledArgumentsOf(pid)
                         : ProcessStatus.argumentsOf(pid))

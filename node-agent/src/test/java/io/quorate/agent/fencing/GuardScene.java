@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** A guard in its two seats, the data directory that it watches and a stand-in for the server. Ends all of them when closed. */
+/**
+ * A test fixture with both guards, the data directory that they watch, and a stand-in for the server. Closing it kills
+ * all of them.
+ */
 final class GuardScene implements AutoCloseable {
     static final Path SCRIPT = Path.of("src/main/guard/guard.sh");
     static final String FIRST = "1";
@@ -35,7 +38,11 @@ final class GuardScene implements AutoCloseable {
         this(directory, SCRIPT);
     }
 
-    /** @param script a copy of the guard's program */
+    /**
+     * Creates a fixture that runs the given script.
+     *
+     * @param script a copy of the guard script
+     */
     GuardScene(Path directory, Path script) {
         this.script = script;
         this.server = new StandInServer(directory);
@@ -45,12 +52,12 @@ final class GuardScene implements AutoCloseable {
         files.createDirectory();
     }
 
-    /** The guard as the next agent sees it. */
+    /** Returns the guard as a restarted agent would see it. */
     Guard anotherAgent() {
         return new Guard(script, server.dataDirectory(), lease, clock, BootId.read());
     }
 
-    /** Starts the guard with nothing to do. */
+    /** Starts the guards without a deadline. */
     void startIdleGuard() {
         guard.markNoLease();
         startGuard();
@@ -62,7 +69,7 @@ final class GuardScene implements AutoCloseable {
         }
     }
 
-    /** The process in a seat. */
+    /** Returns the process ID of the guard in the given seat. */
     long pid(String seat) {
         return files.guardPid(seat).orElseThrow();
     }
@@ -71,7 +78,7 @@ final class GuardScene implements AutoCloseable {
         return Set.of(pid(FIRST), pid(SECOND));
     }
 
-    /** Kills the guard in a seat; the other may put a new one there. Returns whom it has killed. */
+    /** Kills the guard in the given seat, and returns its process ID. The other guard may start a replacement. */
     long kill(String seat) {
         long pid = pid(seat);
         StandInServer.signal("-KILL", pid);
@@ -79,7 +86,7 @@ final class GuardScene implements AutoCloseable {
         return pid;
     }
 
-    /** Both at once, so that neither can replace the other. */
+    /** Kills both guards at once, so that neither can replace the other. */
     void killBoth() {
         Set<Long> both = pids();
         both.forEach(StandInServer::stop);
@@ -87,7 +94,7 @@ final class GuardScene implements AutoCloseable {
         both.forEach(this::awaitEnded);
     }
 
-    /** Another process than this one makes rounds in the seat. */
+    /** Waits until a process other than the given one is making rounds in the seat. */
     void awaitReplaced(String seat, long before) {
         await(
                 "another guard in seat " + seat,
@@ -96,12 +103,12 @@ final class GuardScene implements AutoCloseable {
                         && StandInServer.isLiving(pid(seat)));
     }
 
-    /** Writes the file that the guard reads, as a whole, whatever stands in it. */
+    /** Atomically replaces the deadline file with arbitrary content. */
     void writeDeadlineFile(String content) {
         replace("deadline", content);
     }
 
-    /** A sign of life for a guard that gives none itself. */
+    /** Writes a heartbeat for a guard that does not write its own. */
     void writeRound(String seat, long pid, Duration bootTime) {
         replace("guard." + seat + ".alive", pid + " " + bootTime.toMillis() / 10 + "\n");
     }
@@ -120,7 +127,7 @@ final class GuardScene implements AutoCloseable {
         }
     }
 
-    /** As an agent does that sees this postmaster. */
+    /** Records the postmaster for the guards, as an agent does when it sees it. */
     void remember(long postmaster) {
         if (!new DataDirectoryProcesses(server.dataDirectory(), LastServer.in(lease, BootId.read()), () -> false)
                 .postmaster()
@@ -129,7 +136,7 @@ final class GuardScene implements AutoCloseable {
         }
     }
 
-    /** The same of a postmaster that had this number before. */
+    /** Records a postmaster that had this process ID earlier. */
     void remember(long pid, long started) {
         replace("postmaster", BootId.read() + " " + pid + " " + started + " (dev=1,ino=2)\n");
     }
@@ -150,7 +157,7 @@ final class GuardScene implements AutoCloseable {
         }
     }
 
-    /** Waits until both guards have made whole rounds that began after now. */
+    /** Waits until both guards have completed rounds that began after this call. */
     void awaitRounds() {
         awaitRoundsAfter(clock.now());
     }
@@ -168,7 +175,7 @@ final class GuardScene implements AutoCloseable {
 
     void awaitEnded(long... pids) {
         for (long pid : pids) {
-            await("end of process " + pid, () -> !StandInServer.isLiving(pid));
+            await("the exit of process " + pid, () -> !StandInServer.isLiving(pid));
         }
     }
 
@@ -200,7 +207,7 @@ final class GuardScene implements AutoCloseable {
         }
     }
 
-    /** All guards of this lease directory, their forked children not counted. */
+    /** Returns all guards of this lease directory, excluding their forked children. */
     Set<Long> livingGuards() {
         return GuardProcesses.living(lease);
     }

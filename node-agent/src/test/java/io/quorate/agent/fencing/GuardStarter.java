@@ -5,7 +5,10 @@ import io.quorate.agent.os.ProcUptimeClock;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** An agent that starts its guard and then waits to be killed: a program of its own, for tests of what outlives it. */
+/**
+ * A stand-alone program that starts the guards like an agent and then waits to be killed, to test that the guards
+ * outlive it.
+ */
 final class GuardStarter {
     private GuardStarter() {}
 

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The guard's process and how an agent finds, starts and replaces it. What it does with orders: {@link GuardOrdersTest}. */
+/**
+ * Tests how an agent finds, starts and replaces the guard processes. {@link GuardOrdersTest} tests how they react to
+ * deadlines.
+ */
 @Timeout(120)
 class GuardTest {
     private GuardScene scene;
@@ -53,7 +56,7 @@ class GuardTest {
         assertThat(scene.livingGuards()).isEqualTo(pids);
     }
 
-    /** Otherwise it would end a server whose lease is renewed elsewhere. */
+    /** Otherwise the old guards would kill a server whose lease is renewed in another directory. */
     @Test
     void an_agent_that_was_told_of_another_lease_directory_goes_on_with_that_of_living_guards() {
         Path data = scene.server.dataDirectory();
@@ -64,7 +67,7 @@ class GuardTest {
         assertThat(GuardPlace.inUse(data, other)).isEqualTo(scene.lease);
         assertThat(GuardPlace.inUse(data, scene.lease)).isEqualTo(scene.lease);
         assertThat(GuardPlace.inUse(data, other, Set.of("4711")))
-                .as("another user's guard chooses nothing")
+                .as("another user's guard is ignored")
                 .isEqualTo(other);
         assertThat(GuardPlace.inUse(directory.resolve("other-data"), other)).isEqualTo(other);
 
@@ -176,7 +179,9 @@ class GuardTest {
         assertThat(scene.isFenceStanding()).isFalse();
     }
 
-    /** Such as one that was started when the agent's file had another name for the same directory. */
+    /**
+     * An example is a guard that was started when the agent configuration file had another path for the same directory.
+     */
     @Test
     void a_guard_that_is_not_recognised_leaves_with_the_others_and_its_order_stays() throws IOException {
         scene.startIdleGuard();
@@ -187,7 +192,7 @@ class GuardTest {
 
         assertThat(other.leave(Duration.ofSeconds(3))).isTrue();
 
-        scene.await("the end of both", () -> !scene.guard.isThere());
+        scene.await("the exit of both guards", () -> !scene.guard.isThere());
         assertThat(scene.guard.order()).contains(GuardFiles.STOP);
         assertThat(new Guard(GuardScene.SCRIPT, link, directory.resolve("none"), scene.clock, BootId.read())
                         .leave(Duration.ZERO))
@@ -269,7 +274,7 @@ class GuardTest {
             while (answer != null && !answer.equals("true")) {
                 answer = answers.readLine();
             }
-            assertThat(answer).as("what the agent said of its guard").isEqualTo("true");
+            assertThat(answer).as("the agent's report on its guard").isEqualTo("true");
         }
         return agent;
     }

@@ -2,32 +2,32 @@ package io.quorate.agent.fencing;
 
 import java.time.Duration;
 
-/** A guard and a server that it can end, as {@link LeaseGuardContract} needs them. */
+/** Provides a guard and a server that it can kill, for {@link LeaseGuardContract}. */
 public interface GuardUnderTest {
 
     LeaseGuard guard();
 
-    /** The same guard as an agent that is started later sees it. */
+    /** Returns the same guard as a later agent sees it. */
     LeaseGuard nextAgentsGuard();
 
-    /** A server that runs; read-only or not is the test's affair. */
+    /** Starts a server. The test decides whether it counts as read-only. */
     void startServer();
 
     boolean isServerRunning();
 
-    /** Whoever starts a server here gets a read-only one. */
+    /** Returns true if any server started here would be read-only. */
     boolean isFenceStanding();
 
-    /** Boot time. */
+    /** Returns the time since boot. */
     Duration now();
 
-    /** Lets the guard look at least once more, and this much time pass. */
+    /** Lets the given time pass, and waits for at least one more check by the guard. */
     void pass(Duration time);
 
-    /** Kills one of the two. */
+    /** Kills one of the two guard processes. */
     void killOne();
 
-    /** Kills both at once. */
+    /** Kills both guard processes at once. */
     void killBoth();
 
     void close();

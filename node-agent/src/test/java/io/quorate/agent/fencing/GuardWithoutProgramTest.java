@@ -12,7 +12,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Another version was installed elsewhere, and the directory that the guards came from is gone. */
+/**
+ * Tests guards whose script has been removed, as happens when another version is installed in a different directory.
+ */
 class GuardWithoutProgramTest {
     private static final Duration SILENCE = Duration.ofMillis(2500);
 
@@ -27,7 +29,7 @@ class GuardWithoutProgramTest {
         scene = new GuardScene(directory.resolve("node"), script);
         scene.startIdleGuard();
         scene.guard.arm(scene.clock.now().plusSeconds(3600));
-        // By then each is in the shell that it goes on in.
+        // By then each guard is running in its final shell.
         scene.awaitRounds();
         Files.delete(script);
     }
@@ -45,7 +47,7 @@ class GuardWithoutProgramTest {
         Duration later = scene.clock.now().plus(SILENCE);
 
         scene.await(
-                "rounds of the other after it has tried to start the first again",
+                "rounds of the second guard after it has tried to restart the first",
                 () -> scene.lastRound(GuardScene.SECOND).compareTo(later) > 0);
         assertThat(StandInServer.isLiving(postmaster)).isTrue();
         scene.guard.arm(scene.clock.now().plusMillis(100));

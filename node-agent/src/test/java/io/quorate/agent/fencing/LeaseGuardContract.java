@@ -9,7 +9,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the agent's loop relies on, whatever stands behind {@link LeaseGuard}. Extend it and say how one is made. */
+/**
+ * Tests the behavior that the agent's loop relies on in every implementation of {@link LeaseGuard}. Subclasses provide
+ * the implementation.
+ */
 public abstract class LeaseGuardContract {
     private static final Duration FAR = Duration.ofHours(1);
     private static final Duration MOMENT = Duration.ofMillis(300);
@@ -17,7 +20,7 @@ public abstract class LeaseGuardContract {
 
     private GuardUnderTest world;
 
-    /** A place without a guard, an order or a server. */
+    /** Creates a test environment without a guard, a guard order or a server. */
     protected abstract GuardUnderTest create() throws Exception;
 
     @BeforeEach
@@ -36,7 +39,7 @@ public abstract class LeaseGuardContract {
         assertThat(guard().arm(world.now().plus(FAR))).isFalse();
         assertThat(guard().armedUntil()).isEmpty();
 
-        assertThat(guard().complete()).as("nobody to complete").isEqualTo(GuardView.DEAD);
+        assertThat(guard().complete()).as("there is no guard to complete").isEqualTo(GuardView.DEAD);
 
         assertThat(guard().view()).isEqualTo(GuardView.DEAD);
     }
@@ -58,8 +61,8 @@ public abstract class LeaseGuardContract {
 
         assertThat(guard().ensureRunning(false)).isTrue();
 
-        await("the end of the server", () -> !world.isServerRunning());
-        assertThat(guard().view()).as("no order is a deadline").isEqualTo(GuardView.ARMED);
+        await("the server to be killed", () -> !world.isServerRunning());
+        assertThat(guard().view()).as("a missing order counts as a deadline").isEqualTo(GuardView.ARMED);
     }
 
     @Test
@@ -73,7 +76,7 @@ public abstract class LeaseGuardContract {
         assertThat(guard().view()).isEqualTo(GuardView.ARMED);
         assertThat(armedUntil(guard())).isBetween(deadline.minusMillis(10), deadline);
         assertThat(armedUntil(world.nextAgentsGuard())).isEqualTo(armedUntil(guard()));
-        await("the end of the server", () -> !world.isServerRunning());
+        await("the server to be killed", () -> !world.isServerRunning());
         assertThat(world.now()).isGreaterThanOrEqualTo(deadline.minusMillis(10));
     }
 
@@ -109,7 +112,7 @@ public abstract class LeaseGuardContract {
         world.startServer();
         Duration deadline = world.now();
         guard().arm(deadline);
-        await("the end of the server", () -> !world.isServerRunning());
+        await("the server to be killed", () -> !world.isServerRunning());
         await("the fence", world::isFenceStanding);
 
         world.startServer();
@@ -129,7 +132,7 @@ public abstract class LeaseGuardContract {
 
         guard().dismiss();
 
-        await("the end of both", () -> guard().view() == GuardView.DEAD);
+        await("both guards to exit", () -> guard().view() == GuardView.DEAD);
         await("the deadline", () -> world.now().compareTo(deadline.plus(MOMENT)) > 0);
         assertThat(world.isServerRunning()).isTrue();
         assertThat(guard().complete()).isEqualTo(GuardView.DEAD);
@@ -148,13 +151,13 @@ public abstract class LeaseGuardContract {
         assertThat(guard().armedUntil()).isPresent();
         assertThat(guard().complete()).isEqualTo(GuardView.ARMED);
         world.pass(MOMENT);
-        assertThat(guard().complete()).as("of both").isEqualTo(GuardView.ARMED);
+        assertThat(guard().complete()).as("with both guards running").isEqualTo(GuardView.ARMED);
         world.killOne();
 
         assertThat(guard().view()).isEqualTo(GuardView.ARMED);
         world.startServer();
         guard().arm(world.now());
-        await("the end of the server", () -> !world.isServerRunning());
+        await("the server to be killed", () -> !world.isServerRunning());
     }
 
     @Test
@@ -165,7 +168,7 @@ public abstract class LeaseGuardContract {
         world.startServer();
         world.killBoth();
         assertThat(guard().view()).isEqualTo(GuardView.DEAD);
-        assertThat(guard().armedUntil()).as("nobody holds it").isEmpty();
+        assertThat(guard().armedUntil()).as("no guard holds the deadline").isEmpty();
 
         assertThat(guard().ensureRunning(true)).isTrue();
 
@@ -189,7 +192,7 @@ public abstract class LeaseGuardContract {
         guard().arm(world.now());
         world.killBoth();
         assertThat(guard().ensureRunning(false)).isTrue();
-        await("the end of the server", () -> !world.isServerRunning());
+        await("the server to be killed", () -> !world.isServerRunning());
     }
 
     private LeaseGuard guard() {

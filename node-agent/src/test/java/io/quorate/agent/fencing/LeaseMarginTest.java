@@ -69,7 +69,7 @@ class LeaseMarginTest {
                         "its guard needs up to 1990 ms to end PostgreSQL: the lease would have to last 6002 ms instead of"
                                 + " 6000 ms");
         assertThat(margin.effective(LEASE, RECORDED))
-                .as("a primary goes on with less")
+                .as("a primary continues with less usable lease time")
                 .isEqualTo(Duration.ofMillis(2002));
     }
 
@@ -110,7 +110,7 @@ class LeaseMarginTest {
         assertThat(figures.stopTime()).isEqualTo(stopTime.counted());
         assertThat(figures.worstTrial()).contains(Duration.ofMillis(600));
         assertThat(figures.lastRoundTrip()).contains(Duration.ofMillis(150));
-        assertThat(figures.worstRoundTrip()).as("of the last 100").contains(Duration.ofMillis(150));
+        assertThat(figures.worstRoundTrip()).as("worst of the last 100 renewals").contains(Duration.ofMillis(150));
         assertThat(figures.notElectable()).isEmpty();
     }
 

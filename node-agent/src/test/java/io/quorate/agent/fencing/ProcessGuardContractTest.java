@@ -7,7 +7,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@link ProcessGuard}, with the real guard and a stand-in for the server, under the contract. */
+/** Runs the contract tests on {@link ProcessGuard}, with the real guard script and a fake server. */
 @Timeout(120)
 class ProcessGuardContractTest extends LeaseGuardContract {
     @TempDir
@@ -62,7 +62,7 @@ class ProcessGuardContractTest extends LeaseGuardContract {
         public void pass(Duration time) {
             Duration end = scene.clock.now().plus(time);
             if (scene.guard.order().equals(Optional.of(GuardFiles.STOP))) {
-                // They make no more rounds.
+                // Dismissed guards run no more rounds.
                 scene.await("time", () -> scene.clock.now().compareTo(end) > 0);
             } else {
                 scene.awaitRoundsAfter(end);

@@ -3,7 +3,7 @@ package io.quorate.agent.fencing;
 import io.quorate.agent.os.BootClock;
 import java.util.function.BooleanSupplier;
 
-/** A {@link DeadlineFence} that looks when it is told to. */
+/** Wraps a {@link DeadlineFence} that checks the deadline only when the test calls it. */
 public final class SteppedFence {
     private final DeadlineFence fence;
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The trial of the real guard, and the watch that repeats it. */
+/** Tests the measurement of the real guard's stop time, and the task that repeats it. */
 @Timeout(120)
 class StopTimeTrialTest {
     private static final Logger LOG = LoggerFactory.getLogger(StopTimeTrialTest.class);
@@ -42,12 +42,12 @@ class StopTimeTrialTest {
         LOG.atInfo()
                 .addKeyValue("runs", runs)
                 .addKeyValue("took", clock.now().minus(before))
-                .log("a trial");
-        // Nothing above: what a busy machine needs is what the trial is to tell.
+                .log("measured the guard stop time");
+        // There is no upper bound, because the purpose is to measure how long a busy machine needs.
         assertThat(runs).hasSize(3).allMatch(run -> run.compareTo(Duration.ZERO) > 0);
         assertThat(place).doesNotExist();
         StandInServer.awaitTrue(
-                "the end of all processes of the trial",
+                "all processes of the measurement to exit",
                 () -> processesNaming(place).isEmpty());
     }
 

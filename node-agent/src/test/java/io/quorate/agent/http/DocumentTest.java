@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The shapes that programs made for Patroni read. */
+/** Tests the document formats that tools for Patroni read. */
 class DocumentTest {
 
     @Test
@@ -69,7 +69,7 @@ class DocumentTest {
                 """));
     }
 
-    /** check_patroni reads it of every member, and ends where it is missing. */
+    /** check_patroni reads the timeline of every member, and fails if one is missing. */
     @Test
     void every_member_has_a_timeline_also_one_that_was_never_heard_of() throws JsonProcessingException {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.standby()
@@ -127,7 +127,7 @@ class DocumentTest {
         return json(new Answers(snapshot::build).answer("GET", path).text());
     }
 
-    /** Through text on both sides: the kind of a number does not matter then. */
+    /** Parses JSON. Both sides of a comparison are parsed from text, so that numeric types do not matter. */
     private static JsonNode json(String text) throws JsonProcessingException {
         return new ObjectMapper().readTree(text);
     }

@@ -17,11 +17,11 @@ import org.junit.jupiter.params.aggregator.ArgumentsAccessor;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every path on every kind of node. */
+/** Tests every health check path on every kind of node. */
 class HealthCheckTest {
     private static final long BEHIND = 20L << 20;
 
-    /** The columns of the table, in its order. */
+    /** The nodes for the columns of the tables, in column order. */
     private static final List<Node> NODES = List.of(
             new Node("a primary", NodeSnapshotBuilder.primary()),
             new Node(
@@ -34,10 +34,10 @@ class HealthCheckTest {
                     "a primary whose clock says no, before its loop has noticed",
                     NodeSnapshotBuilder.primary().leaseHasPassed()),
             new Node(
-                    "a primary that has just given the lease back",
+                    "a primary that has just released the lease",
                     NodeSnapshotBuilder.primary().noDeadline()),
             new Node(
-                    "a primary whose loop stands still",
+                    "a primary whose loop is stalled",
                     NodeSnapshotBuilder.primary().silent(ClusterStates.NODE_A)),
             new Node(
                     "a primary whose epoch is not established",
@@ -56,13 +56,13 @@ class HealthCheckTest {
                             .says(standby().replayed(NodeSnapshotBuilder.END - BEHIND))),
             new Node("a standby after the loss of the primary", NodeSnapshotBuilder.successor()),
             new Node(
-                    "a standby that is cut off",
+                    "a standby that is partitioned",
                     NodeSnapshotBuilder.standby()
                             .noLeader()
                             .silent(ClusterStates.NODE_A)
                             .says(standby().state(NodeState.CATCHING_UP))),
             new Node(
-                    "a standby that has started and follows nobody yet",
+                    "a standby that has started and has no upstream yet",
                     NodeSnapshotBuilder.standby().says(standby().refusesClients())),
             new Node("a witness", NodeSnapshotBuilder.witness()),
             new Node(
@@ -71,7 +71,7 @@ class HealthCheckTest {
 
     private record Node(String what, NodeSnapshotBuilder snapshot) {}
 
-    /** Where the check says no and the agent is not sure, HAProxy's sessions go on. */
+    /** If the check fails but the agent is not certain, HAProxy's sessions continue. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', useHeadersInDisplayName = true, textBlock = """
             path             | prim | paus | expi | rele | froz | clos | hand | stan | lagg | succ | cut  | retu | witn | sile
@@ -142,7 +142,7 @@ class HealthCheckTest {
         }
     }
 
-    /** With two standbys and one acknowledgement only one of them need have a write. */
+    /** With two standbys and one acknowledgement, only one of them needs to have a write. */
     @ParameterizedTest
     @ValueSource(strings = {"/sync", "/synchronous", "/read-only-sync", "/quorum"})
     void the_only_standby_that_writes_wait_for_is_synchronous(String path) {
@@ -164,7 +164,7 @@ class HealthCheckTest {
         assertThat(codeOf("/replica", snapshot)).isEqualTo(Answer.NO);
     }
 
-    /** Ending it would do no good: nobody else may take over. */
+    /** Killing the agent would not help, because no other node may take over during a pause. */
     @Test
     void a_loop_that_stands_still_in_a_pause_counts_as_alive() {
         NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.primary()

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Over real sockets, with what load balancers send, and with what nobody should. */
+/** Tests the server over real sockets, with requests from load balancers and with invalid input. */
 class HttpServerTest {
     private static final int MOST = 5;
     private static final int PATIENCE_MS = 20_000;
@@ -39,7 +39,7 @@ class HttpServerTest {
         server.close();
     }
 
-    /** The first is HAProxy's when nothing else is configured (its manual, "option httpchk"). */
+    /** The first request is HAProxy's default (see "option httpchk" in its manual). */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -56,7 +56,7 @@ class HttpServerTest {
         assertThat(text.isEmpty()).isEqualTo(!request.startsWith("GET"));
     }
 
-    /** As HAProxy sends them, in one packet or in many. */
+    /** HAProxy may send the line in one packet or in several. */
     @Test
     void an_agent_check_is_answered_by_one_line_on_the_same_port() throws IOException {
         assertThat(ask("/primary\n")).isEqualTo("up ready\n");
@@ -98,7 +98,7 @@ class HttpServerTest {
         assertThat(answer).containsOnlyOnce("HTTP/1.1 200 OK");
     }
 
-    /** Each of them has begun a request, and does not end it. */
+    /** Each slow client starts a request and never completes it. */
     @Test
     void slow_clients_keep_nobody_waiting_and_the_eldest_goes() throws IOException {
         List<Socket> slow = new ArrayList<>();
@@ -162,7 +162,7 @@ class HttpServerTest {
         }
     }
 
-    /** In order, or reset: a server that closes does not wait for its clients. */
+    /** Returns true if the connection was closed or reset. A closing server does not wait for its clients. */
     private static boolean isEnded(Socket socket) throws IOException {
         try {
             return socket.getInputStream().read() == -1;
@@ -173,14 +173,14 @@ class HttpServerTest {
         }
     }
 
-    /** Everything that comes until the other side ends. */
+    /** Sends the request and returns everything that arrives until the server closes the connection. */
     private String ask(String request) throws IOException {
         try (Socket socket = send(request)) {
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 
-    /** In one way or the other: what the server had not read yet makes it a reset. */
+    /** Returns true if the connection was closed or reset. Unread input on the server causes a reset. */
     private static boolean hasEnded(Socket socket) throws IOException {
         try {
             return socket.getInputStream().read() == -1;

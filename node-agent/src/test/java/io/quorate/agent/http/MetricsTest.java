@@ -195,7 +195,7 @@ class MetricsTest {
                         "restart_pending warning 1.0");
     }
 
-    /** Without labels. */
+    /** Returns the metric lines with the given prefix, without their labels. */
     private static List<String> linesOf(NodeSnapshotBuilder snapshot, String prefix) {
         return Metrics.of(snapshot.build())
                 .lines()

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a node of {@link ClusterStates#quorum} knows: node-a is primary and has written up to {@link #END}, node-b and node-c stream from it.
- * Healthy unless said otherwise.
+ * Builds the snapshot of a node in {@link ClusterStates#quorum}. By default the cluster is healthy: node-a is the
+ * primary and has written up to {@link #END}, and node-b and node-c stream from it.
  */
 final class NodeSnapshotBuilder {
     static final long END = 0x300_0000;
@@ -42,7 +42,7 @@ final class NodeSnapshotBuilder {
         says(standbyStatus(ClusterStates.NODE_C));
     }
 
-    /** From node-a. */
+    /** Returns the snapshot of node-a. */
     static NodeSnapshotBuilder primary() {
         NodeSnapshotBuilder snapshot = new NodeSnapshotBuilder(ClusterStates.NODE_A);
         snapshot.lease = new LeaseView(true, true);
@@ -50,7 +50,7 @@ final class NodeSnapshotBuilder {
         return snapshot;
     }
 
-    /** From node-b. */
+    /** Returns the snapshot of node-b. */
     static NodeSnapshotBuilder standby() {
         return new NodeSnapshotBuilder(ClusterStates.NODE_B);
     }
@@ -85,7 +85,7 @@ final class NodeSnapshotBuilder {
         return this;
     }
 
-    /** Its loop stands still, or it is out of reach. */
+    /** Makes the node's status stale, as if its loop were stalled or it were unreachable. */
     NodeSnapshotBuilder silent(NodeId node) {
         statuses.computeIfPresent(node, (unused, seen) -> new SeenStatus(seen.status(), LONG_AGO));
         return this;
@@ -102,7 +102,7 @@ final class NodeSnapshotBuilder {
         return this;
     }
 
-    /** It was given back, or the cluster is paused. */
+    /** Removes the lease deadline, as after a release or during a pause. */
     NodeSnapshotBuilder noDeadline() {
         lease = LeaseView.NONE;
         leaseRemaining = Optional.empty();
@@ -114,7 +114,7 @@ final class NodeSnapshotBuilder {
         return this;
     }
 
-    /** A standby in the vacancy after the primary's host was lost. */
+    /** Returns the snapshot of a standby while no node holds the lease, after the primary's host was lost. */
     static NodeSnapshotBuilder successor() {
         return standby()
                 .silent(ClusterStates.NODE_A)

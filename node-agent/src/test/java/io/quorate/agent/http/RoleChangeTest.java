@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How those learn of another role who ask without HTTP: HAProxy's agent-check that waits, and scripts. */
+/** Tests how clients without HTTP learn of a role change: HAProxy's long-polling agent-check, and scripts. */
 class RoleChangeTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
@@ -41,7 +41,7 @@ class RoleChangeTest {
         assertThat(words).hasSize(1);
     }
 
-    /** A lease ends without anybody's word. */
+    /** A lease can expire without any notification. */
     @Test
     void after_its_time_it_gets_the_answer_of_then() {
         checks.ask("/primary?wait=1s", channel, words::add);
@@ -54,7 +54,7 @@ class RoleChangeTest {
 
     @Test
     void who_may_have_missed_a_change_between_two_checks_does_not_wait() {
-        // The first answer of a JVM may take longer than a change counts as fresh.
+        // Warm up, because the first response in a JVM may take longer than a change counts as recent.
         checks.ask("/primary", channel, word -> {});
         checks.changed();
         checks.ask("/primary?wait=3s", channel, words::add);
@@ -70,7 +70,7 @@ class RoleChangeTest {
             asked.complete(true);
             return now;
         });
-        // Without a word from the node this check would be cut off unanswered.
+        // Without a notification from the node, this connection would be closed before the response.
         Connections connections = new Connections(answers, 1, Duration.ofMillis(2900));
         try (HttpServer server = HttpServer.start(ANY_PORT, "listen.http", connections)) {
             CompletableFuture<Void> changed = asked.thenRunAsync(() -> {

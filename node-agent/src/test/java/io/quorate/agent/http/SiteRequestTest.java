@@ -17,7 +17,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A browser keeps its connection, and gets no more of the server by that than anybody else. */
+/**
+ * Tests that a browser can keep its connection alive without getting a larger share of the server than other clients.
+ */
 class SiteRequestTest {
     private static final int MOST = 2;
     private static final String OF_A_BROWSER = "GET /ui HTTP/1.1\r\nHost: a\r\nConnection: keep-alive\r\n\r\n";

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An agent that is restarted politely finds its lease, however long its host takes; one that does not come back is replaced. */
+/**
+ * Tests that an agent that is restarted cleanly keeps its lease even on a slow host, and that the primary is replaced
+ * if the agent does not return.
+ */
 class AbsenceStoryTest {
     private static final Duration SOON = Duration.ofSeconds(3);
     private static final Duration AWAY = Duration.ofSeconds(30);
@@ -36,7 +39,7 @@ class AbsenceStoryTest {
 
     private void leave() {
         CompletableFuture<Void> kept = cluster.a().leave();
-        cluster.passUntil(SOON, "the lease is kept for longer", kept::isDone);
+        cluster.passUntil(SOON, "the lease is extended", kept::isDone);
         cluster.a().stopAgent();
     }
 

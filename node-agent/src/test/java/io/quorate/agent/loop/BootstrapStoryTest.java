@@ -6,7 +6,7 @@ import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** From nothing to one primary. */
+/** Tests the bootstrap of a new cluster, from empty nodes to one primary. */
 class BootstrapStoryTest {
     @Test
     void three_new_nodes_come_to_one_primary_and_two_standbys_and_stay_so() {

@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a fake server has been through, for tests that count it. Guarded by the {@link FakeServers}. */
+/**
+ * Records what has happened to a fake server, for tests that count those events. All state is guarded by the
+ * {@link FakeServers} lock.
+ */
 public abstract class CountedServer implements PostgresServer {
     private final FakeServers world;
     private final List<String> ends = new ArrayList<>();
@@ -21,7 +24,7 @@ public abstract class CountedServer implements PostgresServer {
         this.world = world;
     }
 
-    /** Somebody is in it whom PostgreSQL cannot interrupt; empty: nobody any more. */
+    /** Sets the sessions that PostgreSQL cannot interrupt. An empty list clears them. */
     final void occupyBy(List<String> sessions) {
         synchronized (world) {
             unending = sessions;
@@ -72,21 +75,21 @@ public abstract class CountedServer implements PostgresServer {
         }
     }
 
-    /** How often it has read its configuration again. */
+    /** Returns the number of configuration reloads. */
     final int reloads() {
         synchronized (world) {
             return reloads;
         }
     }
 
-    /** Who ended it, each time. */
+    /** Returns the cause of each termination of the server. */
     final List<String> ends() {
         synchronized (world) {
             return List.copyOf(ends);
         }
     }
 
-    /** Every timeline that it was promoted to. */
+    /** Returns every timeline to which the server was promoted. */
     final List<Timeline> promotions() {
         synchronized (world) {
             return List.copyOf(promotions);

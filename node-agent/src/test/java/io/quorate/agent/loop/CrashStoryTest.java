@@ -24,7 +24,7 @@ class CrashStoryTest {
     void a_crash_soon_after_a_failover_is_restarted_in_place_and_a_later_crash_fails_over_again() {
         try (LoopCluster cluster = cluster(Action.AUTO)) {
             failsOver(cluster, cluster.a());
-            cluster.passUntil(SOON, "both standbys count", () -> standbysCounted(cluster) == 2);
+            cluster.passUntil(SOON, "both standbys are synchronous", () -> standbysCounted(cluster) == 2);
 
             restartsInPlace(cluster, cluster.b(), "N72");
 
@@ -205,11 +205,11 @@ class CrashStoryTest {
         return LoopCluster.healthy(ClusterSettings.DEFAULT, new CrashPolicy(action, TIMEOUT, INTERVAL));
     }
 
-    /** Returns a cluster in which node-c only votes, as a witness does. */
+    /** Returns a cluster in which node-c has no running server and only votes, like a witness. */
     private static LoopCluster withOneStandby(Action action) {
         LoopCluster cluster = cluster(action);
         stopServerOf(cluster, cluster.c());
-        cluster.passUntil(Duration.ofMinutes(1), "only node-b counts", () -> standbysCounted(cluster) == 1);
+        cluster.passUntil(Duration.ofMinutes(1), "only node-b is synchronous", () -> standbysCounted(cluster) == 1);
         return cluster;
     }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A standby that replays late on purpose: nobody waits for it, and nobody takes it for one that does not fit. */
+/** Tests a standby with delayed replay: elections do not wait for it, and it is not mistaken for a diverged standby. */
 class DelayedReplayStoryTest {
     private static final Duration SOON = Duration.ofSeconds(5);
 
@@ -35,7 +35,7 @@ class DelayedReplayStoryTest {
         cluster.passUntil(SOON, "node-c serves", () -> cluster.c().server().serves());
         cluster.passUntil(
                 SOON,
-                "node-b lets readers in",
+                "node-b accepts read-only connections",
                 () -> cluster.b().status().admitsClients().orElse(false));
 
         cluster.pass(Duration.ofMinutes(2));
@@ -52,7 +52,7 @@ class DelayedReplayStoryTest {
 
         cluster.passUntil(
                 SOON,
-                "node-b was started again and lets readers in",
+                "node-b has restarted and accepts read-only connections",
                 () -> cluster.b().server().starts() == 2
                         && cluster.b().status().admitsClients().orElse(false));
 

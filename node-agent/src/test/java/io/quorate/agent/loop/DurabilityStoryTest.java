@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What is acknowledged is never lost, and what can be acknowledged is: stories of quorum durability. */
+/** Tests quorum durability: an acknowledged write is never lost, and writes are acknowledged whenever that is safe. */
 class DurabilityStoryTest {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final ClusterSettings STRICT = with(Durability.STRICT);
@@ -65,7 +65,7 @@ class DurabilityStoryTest {
         assertThat(recorded().holder()).isNotEqualTo(cluster.a().id());
         assertThat(recorded().isAlone()).isFalse();
         restart.open();
-        cluster.passUntil(SOON, "both others count", () -> recorded().members().size() == 2);
+        cluster.passUntil(SOON, "both other nodes are synchronous standbys", () -> recorded().members().size() == 2);
     }
 
     @Test
@@ -73,10 +73,10 @@ class DurabilityStoryTest {
         cluster.logs().elect(cluster.b().id());
         cluster.isolate(cluster.c());
 
-        cluster.passUntil(SOON, "node-b alone counts", () -> isRecorded(cluster.b()));
+        cluster.passUntil(SOON, "only node-b is synchronous", () -> isRecorded(cluster.b()));
         assertThat(recorded().promises()).isEqualTo(1);
         cluster.heal();
-        cluster.passUntil(SOON, "both count", () -> isRecorded(cluster.b(), cluster.c()));
+        cluster.passUntil(SOON, "both standbys are synchronous", () -> isRecorded(cluster.b(), cluster.c()));
         assertThat(recorded().promises()).isEqualTo(2);
     }
 
@@ -89,13 +89,13 @@ class DurabilityStoryTest {
         assertThat(recorded().isAlone()).isTrue();
 
         restarts.forEach(Gate::open);
-        cluster.passUntil(SOON, "both count", () -> isRecorded(cluster.b(), cluster.c()));
+        cluster.passUntil(SOON, "both standbys are synchronous", () -> isRecorded(cluster.b(), cluster.c()));
     }
 
     @Test
     void while_it_is_alone_nobody_else_is_chosen() {
         List<Gate> restarts = loseStandbys();
-        cluster.passUntil(SOON, "it is recorded to be alone", () -> recorded().isAlone());
+        cluster.passUntil(SOON, "the primary is recorded as having no synchronous standbys", () -> recorded().isAlone());
         FakeCommit commit = cluster.a().server().write(100);
         cluster.settle();
         assertThat(cluster.a().server().hasAcknowledged(commit)).isTrue();
@@ -139,10 +139,10 @@ class DurabilityStoryTest {
         assertThat(cluster.a().server().hasAcknowledged(safe)).isTrue();
         assertThat(cluster.a().server().hasAcknowledged(lost)).isFalse();
         cluster.heal();
-        cluster.passUntil(SOON, "both others count", () -> recorded().members().size() == 2);
+        cluster.passUntil(SOON, "both other nodes are synchronous standbys", () -> recorded().members().size() == 2);
     }
 
-    /** Their servers, not their agents. */
+    /** Crashes the servers of both standbys, and leaves their agents running. */
     private List<Gate> loseStandbys() {
         return List.of(cluster.crash(cluster.b()), cluster.crash(cluster.c()));
     }

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** From one primary to the next, and how none is lost without need. Only one accepts writes at a time: {@link SafetyCheck}. */
+/**
+ * Tests failovers, and that no primary is replaced unnecessarily. {@link SafetyCheck} verifies that only one node
+ * accepts writes at a time.
+ */
 class FailoverStoryTest {
     private static final Duration SOON = Duration.ofSeconds(3);
 
@@ -54,7 +57,7 @@ class FailoverStoryTest {
 
         cluster.isolate(cluster.a());
 
-        cluster.passUntil(LoopCluster.USABLE, "node-a has ended its server", () -> !isWritable(cluster.a()));
+        cluster.passUntil(LoopCluster.USABLE, "node-a has killed its server", () -> !isWritable(cluster.a()));
         assertThat(cluster.a().server().ends()).containsExactly("the agent");
         assertThat(cluster.epoch()).isEqualTo(new Epoch(1));
         cluster.passUntil(LoopCluster.LEASE, "another serves in epoch 2", () -> cluster.isServedIn(2));
@@ -71,7 +74,7 @@ class FailoverStoryTest {
 
         cluster.passUntil(
                 LoopCluster.USABLE.plus(LoopCluster.STEP),
-                "the guard has ended node-a",
+                "the guard has killed the server of node-a",
                 () -> !isWritable(cluster.a()));
         assertThat(cluster.a().server().ends()).containsExactly("the guard");
         cluster.passUntil(LoopCluster.LEASE, "another serves in epoch 2", () -> cluster.isServedIn(2));
@@ -84,7 +87,7 @@ class FailoverStoryTest {
     void a_primary_whose_loop_hangs_is_ended_by_the_thread_that_watches_the_deadline() {
         cluster.a().hang().awaitHeld();
 
-        cluster.passUntil(LoopCluster.USABLE, "node-a has ended its server", () -> !isWritable(cluster.a()));
+        cluster.passUntil(LoopCluster.USABLE, "node-a has killed its server", () -> !isWritable(cluster.a()));
         assertThat(cluster.a().server().ends()).containsExactly("the agent");
         cluster.passUntil(LoopCluster.LEASE, "another serves in epoch 2", () -> cluster.isServedIn(2));
         cluster.a().hang().end();
@@ -99,7 +102,7 @@ class FailoverStoryTest {
         cluster.passUntil(SOON, "node-b is about to be promoted", promoting::isHolding);
 
         cluster.isolate(cluster.b());
-        // Without node-b too few are left to promise, but for the last primary itself.
+        // Without node-b there are too few promises, unless the last primary itself promises.
         restart.open();
 
         cluster.passUntil(LoopCluster.LEASE.multipliedBy(2), "another serves in epoch 3", () -> cluster.isServedIn(3));
@@ -132,14 +135,14 @@ class FailoverStoryTest {
 
         Thread stopping = new Thread(() -> cluster.a().stopAgent(), "stopping");
         stopping.start();
-        Awaitility.await("the loop was told to end, or the log has died under it")
+        Awaitility.await("the loop was asked to stop, or its Raft log has failed")
                 .atMost(Duration.ofSeconds(10))
                 .until(() -> !stopping.isAlive() || stopping.getState() == Thread.State.TIMED_WAITING);
         long turns = cluster.a().turns();
         cluster.a().server().freeze().end();
         stopping.join();
 
-        Awaitility.await("the turn has ended")
+        Awaitility.await("the loop iteration has finished")
                 .atMost(Duration.ofSeconds(10))
                 .until(() -> cluster.a().turns() > turns);
         assertThat(cluster.a().exits()).as(cluster.toString()).isEmpty();
@@ -154,7 +157,7 @@ class FailoverStoryTest {
 
         cluster.a().restartAgent();
 
-        cluster.passUntil(LoopCluster.USABLE, "node-a has ended its server", () -> !isWritable(cluster.a()));
+        cluster.passUntil(LoopCluster.USABLE, "node-a has killed its server", () -> !isWritable(cluster.a()));
         assertThat(cluster.now()).isBetween(deadline, deadline.plus(LoopCluster.STEP));
         assertThat(cluster.a().server().ends()).containsExactly("the agent");
         cluster.passUntil(LoopCluster.LEASE, "another serves in epoch 2", () -> cluster.isServedIn(2));

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** What the nodes say of themselves, and what of it has reached whom. Thread-safe. */
+/**
+ * Holds the status that each node has published, and tracks which other nodes have received it. This class is
+ * thread-safe.
+ */
 final class FakeBoard {
     private final FakeServers world;
     private final VirtualTime time;
@@ -23,7 +26,11 @@ final class FakeBoard {
     private final Map<NodeId, Long> turns = new TreeMap<>();
     private final Map<NodeId, List<NodeRole>> roles = new TreeMap<>();
 
-    /** @param wake wakes the agent of a node that was told something at once */
+    /**
+     * Creates an empty board.
+     *
+     * @param wake wakes the agent of a node that has received an urgent status
+     */
     FakeBoard(FakeServers world, VirtualTime time, Consumer<NodeId> wake) {
         this.world = world;
         this.time = time;
@@ -31,8 +38,10 @@ final class FakeBoard {
     }
 
     /**
-     * @param freeze stops the agent
-     * @param hang stops its loop only, at the end of a turn
+     * Returns the status sink for one node.
+     *
+     * @param freeze suspends the whole agent
+     * @param hang suspends only the agent's control loop, at the end of an iteration
      */
     StatusSink sinkOf(NodeId self, Freeze freeze, Freeze hang) {
         return new StatusSink() {
@@ -51,12 +60,12 @@ final class FakeBoard {
         };
     }
 
-    /** How many turns of its loop have come to their end. */
+    /** Returns the number of completed iterations of the node's control loop. */
     synchronized long turnsOf(NodeId node) {
         return turns.getOrDefault(node, 0L);
     }
 
-    /** Every role that the node said it had, without repetitions in a row. */
+    /** Returns every role that the node has reported, without consecutive duplicates. */
     synchronized List<NodeRole> rolesOf(NodeId node) {
         return List.copyOf(roles.getOrDefault(node, List.of()));
     }

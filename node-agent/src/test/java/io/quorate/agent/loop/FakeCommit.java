@@ -5,8 +5,8 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 
 /**
- * What a client wrote on a fake server: acknowledged or not, it is the WAL up to here.
+ * A client's commit on a fake server, whether acknowledged or not. It is identified by its WAL position.
  *
- * @param at the end of the commit; no two on one timeline have the same
+ * @param at the end of the commit record, which is unique on its timeline
  */
 record FakeCommit(NodeId node, Epoch epoch, WalPosition at) {}

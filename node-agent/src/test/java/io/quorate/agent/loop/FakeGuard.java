@@ -8,18 +8,19 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A guard without processes. It outlives the agent, and ends the server {@link #LAG} after the deadline, as the real one may. What
- * it was told before it was started, or nothing at all, counts as a deadline that has passed. Of the two that it consists of one is
- * enough, and starts the other again after a while. Guarded by the {@link FakeServers}.
+ * An in-memory guard. It outlives the agent and kills the server {@link #LAG} after the deadline, which is the latest
+ * that the real guard does so. If it has received no instruction, it behaves as if the deadline had passed. It models
+ * two guard processes: one is sufficient, and it restarts the other after a while. All state is guarded by the
+ * {@link FakeServers} lock.
  */
 public final class FakeGuard implements LeaseGuard {
-    /** The real one acts at most this late. */
+    /** The maximum delay with which the real guard acts. */
     static final Duration LAG = Duration.ofMillis(200);
 
-    /** The real ones replace each other after this silence. */
+    /** The time without a response after which the real guards replace each other. */
     private static final Duration LONGEST_SILENCE = Duration.ofSeconds(2);
 
-    /** What the guard was told last. */
+    /** The last instruction that the guard received. */
     private enum Order {
         NOTHING,
         NO_LEASE,
@@ -39,7 +40,11 @@ public final class FakeGuard implements LeaseGuard {
     private boolean hasFired;
     private boolean takesOrders = true;
 
-    /** @param armed told of every deadline, with the lock held */
+    /**
+     * Creates a guard that is not running yet.
+     *
+     * @param armed receives every deadline, and is called with the lock held
+     */
     FakeGuard(FakeServers world, FakePostgresServer server, BootClock clock, Consumer<Duration> armed) {
         this.world = world;
         this.server = server;
@@ -106,7 +111,7 @@ public final class FakeGuard implements LeaseGuard {
             if (!takesOrders) {
                 return false;
             }
-            // What it was told before counts on: only after a pause has it had nothing to act upon.
+            // The previous instruction still applies. Only after a pause has the guard had no deadline to act on.
             armedAt = order == Order.PAUSED ? clock.now() : Duration.ZERO;
             if (order != Order.DEADLINE || !until.equals(deadline)) {
                 tell(Order.DEADLINE);
@@ -141,14 +146,17 @@ public final class FakeGuard implements LeaseGuard {
         return deadline();
     }
 
-    /** What a living guard holds. */
+    /** Returns the deadline of a running guard. */
     Optional<Duration> deadline() {
         synchronized (world) {
             return isAlive() && order == Order.DEADLINE ? Optional.of(deadline) : Optional.empty();
         }
     }
 
-    /** When a living guard has ended the server, at the latest: a deadline that has passed as it is told is acted upon at once. */
+    /**
+     * Returns the latest time by which a running guard will have killed the server. If the deadline has already passed
+     * when it is set, the guard acts immediately.
+     */
     Optional<Duration> endsBy() {
         synchronized (world) {
             Duration from = deadline.compareTo(armedAt) > 0 ? deadline : armedAt;
@@ -162,7 +170,7 @@ public final class FakeGuard implements LeaseGuard {
         }
     }
 
-    /** Time has passed: ends the server if its time is over. */
+    /** Kills the server if its deadline has passed. Call this method whenever the virtual time advances. */
     void act() {
         synchronized (world) {
             boolean isDue = order == Order.NOTHING || (order == Order.DEADLINE && isPassed(LAG));
@@ -177,7 +185,7 @@ public final class FakeGuard implements LeaseGuard {
         }
     }
 
-    /** Somebody has killed one of the two that are left. */
+    /** Kills one of the two guard processes. */
     void killOne() {
         synchronized (world) {
             living = Math.max(0, living - 1);
@@ -185,7 +193,10 @@ public final class FakeGuard implements LeaseGuard {
         }
     }
 
-    /** Both were killed, and the agent has not looked since: it promises to notice within a second. */
+    /**
+     * Returns true if both guard processes were killed so recently that the agent need not have noticed yet. The agent
+     * must notice within a second.
+     */
     boolean isDeathFresh() {
         synchronized (world) {
             return !isAlive() && clock.now().compareTo(aloneSince.plus(LoopCluster.STEP)) <= 0;
@@ -202,7 +213,7 @@ public final class FakeGuard implements LeaseGuard {
         return living > 0;
     }
 
-    /** Its directory cannot be written from now on, or can again. */
+    /** Sets whether the guard's directory is writable, so that instructions reach the guard. */
     void takeOrders(boolean works) {
         synchronized (world) {
             takesOrders = works;

@@ -6,7 +6,7 @@ import io.quorate.agent.fencing.LeaseGuardContract;
 import io.quorate.consensus.model.ClusterStates;
 import java.time.Duration;
 
-/** {@link FakeGuard} under the contract. */
+/** Runs the guard contract tests against {@link FakeGuard}. */
 public class FakeGuardTest extends LeaseGuardContract {
     private static final Duration LIMIT = Duration.ofSeconds(1);
 

@@ -8,19 +8,22 @@ import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.model.Epoch;
 import java.util.Optional;
 
-/** How the processes of one fake server hang, which ends with them, or refuse the agent, which outlives them. Thread-safe. */
+/**
+ * Simulates a fake server that hangs or rejects the agent's connections. A hang ends when the server's processes exit,
+ * but the rejection persists across restarts. This class is thread-safe.
+ */
 final class FakeHang {
     private static final ReceiverState UNKNOWN = new ReceiverState(Optional.empty(), true, false);
 
     private enum Kind {
         NONE,
-        /** Its disk is frozen, or whoever is to write to it. */
+        /** The disk, or the process that writes to it, is frozen. */
         WRITES,
-        /** It says that it starts, and does so for ever. */
+        /** The server reports that it is starting, and never finishes. */
         START,
-        /** Nobody gets an answer. */
+        /** The server responds to no client. */
         SILENCE,
-        /** All is well until it is to stop. */
+        /** The server works normally, but its archiver blocks a shutdown. */
         ARCHIVING
     }
 
@@ -51,7 +54,7 @@ final class FakeHang {
         kind = Kind.NONE;
     }
 
-    /** Its data say that the agent may not log in. */
+    /** Sets whether the server rejects the agent's logins. */
     void refuse(boolean isRefusing) {
         refuses = isRefusing;
     }
@@ -72,7 +75,7 @@ final class FakeHang {
         return kind == Kind.START || kind == Kind.SILENCE || refuses;
     }
 
-    /** What a look shows, if it would show this. */
+    /** Returns the observation as it appears with the current fault. */
     ServerObservation shown(ServerObservation seen) {
         boolean isRunning = seen.process() != ServerProcess.DOWN;
         return switch (kind) {
@@ -87,7 +90,7 @@ final class FakeHang {
         return seen.process() == ServerProcess.UNRESPONSIVE ? of(seen, seen.process()) : seen;
     }
 
-    /** What stands in files is known all the same. */
+    /** Returns the observation of a server that rejects the agent. Values that come from files are still known. */
     private static ServerObservation refused(ServerObservation seen) {
         boolean isPrimary = seen.process() == ServerProcess.PRIMARY;
         return new ServerObservation(

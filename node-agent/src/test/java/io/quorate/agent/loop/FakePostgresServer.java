@@ -27,8 +27,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * A PostgreSQL without PostgreSQL: what an agent can see and do of one, in memory. It outlives the agent. A test stops it at {@link
- * Step}s, lets operations fail, and ends the server behind the agent's back. Everything is guarded by its {@link FakeServers}.
+ * An in-memory model of PostgreSQL, covering what an agent can observe and do. It outlives the agent. A test can
+ * suspend it at {@link Step}s, make operations fail, and kill the server without the agent's knowledge. All state is
+ * guarded by the {@link FakeServers} lock.
  */
 public final class FakePostgresServer extends SteeredServer {
     private static final long SHUTDOWN_RECORD = 0x80;
@@ -56,7 +57,7 @@ public final class FakePostgresServer extends SteeredServer {
         this.node = node;
     }
 
-    // What the agent sees and does.
+    // Methods that the agent calls.
 
     @Override
     public ServerObservation observe() {
@@ -159,7 +160,7 @@ public final class FakePostgresServer extends SteeredServer {
         return pointed instanceof ActionResult.Failed<Void> ? pointed : admitClients(deadline);
     }
 
-    /** Nobody counts on it, and clients stay out. */
+    /** Streams from the source without being a synchronous standby, and without accepting clients. */
     private ActionResult<Void> copyFrom(Upstream source) {
         replication.copy(source.epoch());
         upstream = Optional.of(source.node());
@@ -197,7 +198,10 @@ public final class FakePostgresServer extends SteeredServer {
         return promoted;
     }
 
-    /** As the real one: a server that was asked and did not come to it may do so at any later moment, and is ended. */
+    /**
+     * Completes the promotion. As with a real server, a failed promotion could still take effect later, so the server
+     * is killed.
+     */
     private ActionResult<Promoted> finishPromotion(long server, Timeline timeline, Optional<String> broken) {
         if (!postmaster.equals(Optional.of(server))) {
             return ActionResult.failed("promote: the server has gone");
@@ -365,14 +369,17 @@ public final class FakePostgresServer extends SteeredServer {
         return endBy("the agent");
     }
 
-    /** What the agent asks the operating system. */
+    /** Returns the server's processes as the operating system would report them. */
     ServerProcesses processes() {
         return new FakeProcesses(this);
     }
 
-    // What a test does.
+    // Methods that tests call.
 
-    /** Ends all processes, and puts the fence back: as the guard does, or a crash. True: none is left. */
+    /**
+     * Kills all processes and restores the fence, as the guard or a crash would. Returns true, because no process
+     * remains.
+     */
     boolean endBy(String whom) {
         synchronized (world) {
             if (isRunning()) {
@@ -384,7 +391,7 @@ public final class FakePostgresServer extends SteeredServer {
         }
     }
 
-    /** Clients write on this server; whether it is acknowledged, and when, depends on the standbys. */
+    /** Simulates a client's write. Whether and when it is acknowledged depends on the standbys. */
     FakeCommit write(long bytes) {
         synchronized (world) {
             if (process != ServerProcess.PRIMARY || !admitsClients || hang.isOn()) {
@@ -397,14 +404,14 @@ public final class FakePostgresServer extends SteeredServer {
         }
     }
 
-    /** A client has been told that this commit is safe. */
+    /** Returns true if this commit has been acknowledged to the client. */
     boolean hasAcknowledged(FakeCommit commit) {
         synchronized (world) {
             return replication.acknowledged().contains(commit);
         }
     }
 
-    /** Whoever reads here sees it. */
+    /** Returns true if the commit is visible to readers on this server. */
     boolean shows(FakeCommit commit) {
         synchronized (world) {
             return wal.holds(commit.at()) && !replication.isWaiting(commit);
@@ -417,12 +424,18 @@ public final class FakePostgresServer extends SteeredServer {
         }
     }
 
-    /** All that was promised to clients or nodes; with the lock of {@link FakeServers} held. */
+    /**
+     * Returns the replication state, including acknowledgements and promises. The caller must hold the
+     * {@link FakeServers} lock.
+     */
     FakeReplication replication() {
         return replication;
     }
 
-    /** Called by {@link FakeServers} when WAL has flowed. */
+    /**
+     * Acknowledges the commits that enough standbys have confirmed. {@link FakeServers} calls this method after WAL has
+     * been transferred.
+     */
     void acknowledge() {
         if (process == ServerProcess.PRIMARY) {
             replication.settle(world.streamingFrom(node));
@@ -433,7 +446,7 @@ public final class FakePostgresServer extends SteeredServer {
         return isStreaming && upstream.equals(Optional.of(primary));
     }
 
-    /** Its WAL has this. */
+    /** Returns true if this server's WAL includes the position. */
     boolean holds(WalPosition position) {
         synchronized (world) {
             return wal.holds(position);
@@ -446,7 +459,7 @@ public final class FakePostgresServer extends SteeredServer {
         }
     }
 
-    /** Writable, and clients get in. */
+    /** Returns true if the server is writable and accepts client connections. */
     boolean serves() {
         synchronized (world) {
             return process == ServerProcess.PRIMARY && admitsClients;
@@ -477,14 +490,14 @@ public final class FakePostgresServer extends SteeredServer {
         }
     }
 
-    /** The watch looks at it soon, though nothing has changed. */
+    /** Discards the last observation, so that the server is observed again soon although nothing has changed. */
     void forgetLook() {
         synchronized (world) {
             lastLook = Optional.empty();
         }
     }
 
-    /** A look would show something that none has shown, and the watch will take one soon. */
+    /** Returns true if a new observation would differ from the last one, so that the agent will take one soon. */
     boolean isLookDue() {
         synchronized (world) {
             boolean hadProcess = lastLook.flatMap(ServerObservation::postmaster).isPresent();
@@ -511,7 +524,7 @@ public final class FakePostgresServer extends SteeredServer {
         }
     }
 
-    /** Until it is started again, whatever it is told. */
+    /** Makes the standby stop requesting WAL until its next restart, regardless of its configuration. */
     void askForNothing() {
         synchronized (world) {
             isAskingForNothing = true;
@@ -519,7 +532,10 @@ public final class FakePostgresServer extends SteeredServer {
         }
     }
 
-    /** Called by {@link FakeServers}: all that the upstream has is here as well. A receiver begins only when what was here is replayed. */
+    /**
+     * Copies all WAL from the upstream server; {@link FakeServers} calls this method. The WAL receiver starts only
+     * after the local WAL has been replayed.
+     */
     void receive() {
         Optional<FakePostgresServer> from = process == ServerProcess.IN_RECOVERY
                 ? upstream.flatMap(name -> world.reachable(node, name))

@@ -3,7 +3,7 @@ package io.quorate.agent.loop;
 import io.quorate.agent.postgres.PostgresServerContract;
 import io.quorate.agent.postgres.ServersUnderTest;
 
-/** {@link FakePostgresServer} under the contract. */
+/** Runs the server contract tests against {@link FakePostgresServer}. */
 public class FakePostgresServerTest extends PostgresServerContract {
     @Override
     protected ServersUnderTest create() {

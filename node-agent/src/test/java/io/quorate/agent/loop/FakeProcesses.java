@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The processes of one fake server. It tells a process as gone also when a look at its server is due: the watch then looks at once,
- * where it would have done so half a second later.
+ * The processes of one fake server. A process is also reported as gone when a new observation of the server is due, so
+ * that the agent observes it immediately instead of half a second later.
  */
 public record FakeProcesses(FakePostgresServer server) implements LoneServerProcess {
     @Override

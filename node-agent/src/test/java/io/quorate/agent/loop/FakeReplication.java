@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One fake server's part in replication: its epochs, what its commits wait for, and which of them were acknowledged. Guarded by the
- * {@link FakeServers}.
+ * The replication state of one fake server: its epochs, the standbys that its commits wait for, and the acknowledged
+ * commits. All state is guarded by the {@link FakeServers} lock.
  */
 final class FakeReplication {
     private final List<FakeCommit> waiting = new ArrayList<>();
@@ -31,12 +31,12 @@ final class FakeReplication {
     private volatile boolean isHeldUp;
     private SyncSet waitsFor = SyncSet.BLOCKED;
 
-    /** Of a directory whose content is new. */
+    /** Assigns a new incarnation to a data directory whose content was replaced. */
     void incarnatedAs(long number) {
         incarnation = Optional.of(new Incarnation(String.format("%016x", number)));
     }
 
-    /** It runs fenced. */
+    /** Resets the state for a server that has started fenced. */
     void started() {
         tag = Optional.empty();
         waitsFor = SyncSet.BLOCKED;
@@ -47,7 +47,7 @@ final class FakeReplication {
         promise = promise.raisedTo(promised);
     }
 
-    /** What was promised cannot be read any more. */
+    /** Makes the stored promise unreadable. */
     void garblePromise() {
         promise = PromiseInMemory.GARBLED;
     }
@@ -56,7 +56,11 @@ final class FakeReplication {
         return promise.allows(upstream);
     }
 
-    /** @param isThere the server is pointed at that node already */
+    /**
+     * Returns true if the stored promise allows following a primary of the given epoch.
+     *
+     * @param isThere true if the server is already configured to stream from that node
+     */
     boolean mayFollow(Epoch upstream, boolean isThere) {
         if (isThere && upstream.equals(epoch)) {
             promise = promise.readableAs(upstream);
@@ -70,7 +74,7 @@ final class FakeReplication {
         epoch = upstream;
     }
 
-    /** Streams without being waited for. */
+    /** Starts streaming without being a synchronous standby. */
     void copy(Epoch upstream) {
         started();
         epoch = upstream;
@@ -90,7 +94,7 @@ final class FakeReplication {
         waitsFor = set;
     }
 
-    /** Whoever waited is told nothing any more. */
+    /** Drops the waiting commits when the server exits, so that they are never acknowledged. */
     void ended() {
         tag = Optional.empty();
         waiting.clear();
@@ -102,7 +106,7 @@ final class FakeReplication {
         return commit;
     }
 
-    /** Acknowledges what may be, with these servers streaming from this one. */
+    /** Acknowledges the commits that enough of the given streaming standbys have confirmed. */
     void settle(List<FakePostgresServer> streaming) {
         Map<NodeId, Lsn> confirmed = new TreeMap<>();
         for (FakePostgresServer standby : streaming) {
@@ -121,7 +125,7 @@ final class FakeReplication {
         acknowledged.addAll(passed);
     }
 
-    /** What a look at a primary shows of these. */
+    /** Returns the replication status that an observation of the primary shows for these standbys. */
     Replication shown(List<FakePostgresServer> streaming) {
         List<StandbyProgress> standbys = new ArrayList<>();
         for (FakePostgresServer standby : streaming) {
@@ -145,7 +149,7 @@ final class FakeReplication {
         return promise;
     }
 
-    /** Nobody can say which life of the data directory this is. */
+    /** Sets whether the data directory's incarnation is unreadable. */
     void hideIncarnation(boolean isOn) {
         isIncarnationHidden = isOn;
     }
@@ -162,12 +166,12 @@ final class FakeReplication {
         return waiting.contains(commit);
     }
 
-    /** A standby that replays nothing from here on, or all again. */
+    /** Stops replay at the given LSN, or resumes it if the value is empty. */
     void replayUpTo(Optional<Lsn> last) {
         lastReplayed = last;
     }
 
-    /** Nobody wants the delay: a reader holds the replay up. */
+    /** Marks the replay as blocked by a reader rather than delayed on purpose. */
     void holdUp() {
         isHeldUp = true;
     }
@@ -176,7 +180,11 @@ final class FakeReplication {
         return lastReplayed.filter(late -> !isHeldUp).map(late -> "1h");
     }
 
-    /** @param end of what there is to replay */
+    /**
+     * Returns the LSN up to which WAL has been replayed.
+     *
+     * @param end the end of the WAL that is available for replay
+     */
     Lsn replayed(Lsn end) {
         return lastReplayed.filter(end::isAfter).orElse(end);
     }
@@ -185,7 +193,7 @@ final class FakeReplication {
         return replayed(end).equals(end);
     }
 
-    /** Every commit that a client was told of, in this server's life. */
+    /** Returns every commit that this server has ever acknowledged to a client. */
     List<FakeCommit> acknowledged() {
         return acknowledged;
     }

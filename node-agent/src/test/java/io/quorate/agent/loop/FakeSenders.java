@@ -2,23 +2,28 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
 
-/** What a fake primary sends to its standbys: all that they lack, unless a test wants it otherwise. Thread-safe. */
+/**
+ * Simulates the WAL senders of a fake primary. They send all WAL that a standby lacks, unless a test has injected a
+ * fault. This class is thread-safe.
+ */
 final class FakeSenders {
     private boolean areRefused;
     private boolean isWalGone;
     private boolean isSlotMissing;
 
-    /** Nobody gets a connection, as where all are taken or the password is another one. */
+    /** Sets whether all connections are refused, as when no connection slot is free or the password is wrong. */
     synchronized void refuse(boolean isSo) {
         areRefused = isSo;
     }
 
-    /** Whoever does not stream now has fallen behind for good. */
+    /** Sets whether the WAL that a standby needs has been removed, so that it can never catch up. */
     synchronized void removeWal(boolean isSo) {
         isWalGone = isSo;
     }
 
-    /** The WAL fits, and nothing is sent all the same. */
+    /**
+     * Sets whether the replication slots are missing, so that no WAL is sent although the standby's WAL is compatible.
+     */
     synchronized void loseSlots(boolean isSo) {
         isSlotMissing = isSo;
     }

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The servers of a cluster and the network between them. A standby has what its upstream has, at once, while both run and reach each
- * other. One lock guards all of them: this object.
+ * The fake servers of a cluster and the network between them. A standby receives all WAL from its upstream immediately
+ * while both are running and connected. This object is the lock that guards all of them.
  */
 final class FakeServers {
     private final Map<NodeId, FakePostgresServer> servers = new TreeMap<>();
@@ -39,19 +39,19 @@ final class FakeServers {
         return servers.values();
     }
 
-    /** As another node names it. */
+    /** Returns the upstream configuration with which another node connects to the given node. */
     static Upstream upstream(NodeId node, Epoch epoch) {
         return new Upstream(node, node.name(), 5432, epoch);
     }
 
-    /** Who gets this one's WAL at once. */
+    /** Returns the servers that are streaming from the given node. */
     synchronized List<FakePostgresServer> streamingFrom(NodeId node) {
         return servers.values().stream()
                 .filter(server -> server.streamsFrom(node))
                 .toList();
     }
 
-    /** Every commit that a client was told of, on whichever server. */
+    /** Returns every commit that any server has acknowledged to a client. */
     synchronized List<FakeCommit> acknowledged() {
         return servers.values().stream()
                 .flatMap(server -> server.replication().acknowledged().stream())
@@ -76,19 +76,22 @@ final class FakeServers {
         return !cutOff.contains(left) && !cutOff.contains(right);
     }
 
-    /** Process numbers and system identifiers. */
+    /** Returns a new number for a process ID or a system identifier. */
     synchronized long nextNumber() {
         return ++lastNumber;
     }
 
-    /** WAL flows, twice: a standby of a standby gets what has just arrived. Then clients are told. */
+    /**
+     * Transfers WAL and then acknowledges commits. The transfer runs twice, so that a cascading standby also receives
+     * the WAL that has just arrived upstream.
+     */
     synchronized void changed() {
         servers.values().forEach(FakePostgresServer::receive);
         servers.values().forEach(FakePostgresServer::receive);
         servers.values().forEach(FakePostgresServer::acknowledge);
     }
 
-    /** The server that a node could stream from, or clone. */
+    /** Returns the upstream server if the node can stream from it or clone it. */
     synchronized Optional<FakePostgresServer> reachable(NodeId from, NodeId upstream) {
         return Optional.ofNullable(servers.get(upstream))
                 .filter(server -> reach(from, upstream))

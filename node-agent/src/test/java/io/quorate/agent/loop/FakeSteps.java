@@ -6,33 +6,33 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Where a test holds the calls of one fake server, or lets them fail. Thread-safe. */
+/** Lets a test block or fail the calls of one fake server at specific steps. Thread-safe. */
 final class FakeSteps {
-    /** Where a call can be held, or made to fail. */
+    /** The points at which a call can be blocked or made to fail. */
     enum Step {
-        /** A look has been taken and not been told yet. */
+        /** An observation has been taken but not returned yet. */
         LOOK,
         START,
-        /** The server has not been stopped yet. */
+        /** A clone has begun, and the server has not been stopped yet. */
         CLONE_BEGIN,
-        /** Nothing has been changed yet. */
+        /** A clone is about to change the data. */
         CLONE,
         CUT,
-        /** The fence is lowered for a promotion, and the lease has not been asked for yet. */
+        /** The fence has been lowered for a promotion, and the lease has not been checked yet. */
         LOWERED,
-        /** Asked to promote, and still in recovery. */
+        /** The promotion has been requested, and the server is still in recovery. */
         PROMOTE,
-        /** Writable, and its caller has not been told yet. */
+        /** The server is writable, and the call has not returned yet. */
         PROMOTED,
         ADMIT,
         KEEP_SLOTS,
-        /** Asked to wait for other standbys, and nothing has been changed yet. */
+        /** New synchronous standbys have been requested, and nothing has been changed yet. */
         APPLY_SYNC,
-        /** In the checkpoint before a planned stop, while clients still write. */
+        /** The checkpoint before a planned stop is running, and clients are still writing. */
         CHECKPOINT,
-        /** Clients are out, and nothing has been shut down yet. */
+        /** Clients are disconnected, and nothing has been shut down yet. */
         SHUT_DOWN,
-        /** Down after a fast stop, and its caller has not been told yet. */
+        /** The server is down after a fast stop, and the call has not returned yet. */
         STOPPED
     }
 
@@ -57,7 +57,7 @@ final class FakeSteps {
         failures.put(step, step + " was made to fail");
     }
 
-    /** Every call that comes to this step fails until it is {@link #mend}ed. */
+    /** Makes every call that reaches this step fail, until {@link #mend} is called. */
     synchronized void failAlwaysAt(Step step) {
         broken.add(step);
         failAt(step);
@@ -72,12 +72,15 @@ final class FakeSteps {
         return gates.values().stream().anyMatch(Gate::isHolding);
     }
 
-    /** Where the next call that comes to this step is held, unless one stands there already. */
+    /** Returns the gate that blocks the next call at this step, unless it is already blocking a call. */
     synchronized Optional<Gate> gateAt(Step step) {
         return Optional.ofNullable(gates.get(step)).filter(gate -> !gate.isHolding());
     }
 
-    /** Waits where the test wants it; the reason when the test wants it to fail, or when the agent is closed meanwhile. */
+    /**
+     * Blocks if the test has set a gate at this step. Returns a failure reason if the test wants the step to fail, or
+     * if the agent is closed meanwhile.
+     */
     Optional<String> pass(Step step) {
         freeze.hold();
         Optional<Gate> gate;

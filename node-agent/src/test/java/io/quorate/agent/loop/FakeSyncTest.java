@@ -3,7 +3,7 @@ package io.quorate.agent.loop;
 import io.quorate.agent.postgres.ServersUnderTest;
 import io.quorate.agent.postgres.SyncContract;
 
-/** {@link FakePostgresServer} under the contract of what commits wait for. */
+/** Runs the synchronous replication contract tests against {@link FakePostgresServer}. */
 public class FakeSyncTest extends SyncContract {
     @Override
     protected ServersUnderTest create() {

@@ -7,16 +7,16 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What a fake server's data directory holds of the WAL: where it ends, and where each timeline left its parent.
+ * The WAL in a fake server's data directory: its end, and the position at which each timeline branched off its parent.
  *
- * @param forks by the timeline that begins there
+ * @param forks the branch positions, keyed by the timeline that begins there
  */
 record FakeWal(WalPosition end, Map<Timeline, WalPosition> forks) {
     FakeWal {
         forks = Map.copyOf(forks);
     }
 
-    /** Of a new database system. */
+    /** Returns the WAL of a new database system. */
     static FakeWal fresh() {
         return new FakeWal(new WalPosition(new Timeline(1), Lsn.parse("0/1000000")), Map.of());
     }
@@ -36,7 +36,9 @@ record FakeWal(WalPosition end, Map<Timeline, WalPosition> forks) {
         return new FakeWal(position, Map.of()).isPartOf(this);
     }
 
-    /** Whoever holds the other holds all of this one: a standby at this end can stream from there. */
+    /**
+     * Returns true if the other WAL contains all of this WAL, so that a standby at this position can stream from it.
+     */
     boolean isPartOf(FakeWal other) {
         WalPosition shared = other.end;
         while (shared != null) {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** What is awaited of fakes is so at once. */
+/** Adapts the fake servers to the contract tests. Fakes react immediately, so nothing is awaited. */
 public record FakesUnderTest(FakeServers world, List<FakePostgresServer> servers) implements ServersUnderTest {
     static FakesUnderTest create() {
         FakeServers world = new FakeServers();
@@ -44,7 +44,7 @@ public record FakesUnderTest(FakeServers world, List<FakePostgresServer> servers
         assertThat(commit.isAcknowledged()).isFalse();
     }
 
-    /** No fake knows of anything that is not flushed. */
+    /** Does nothing, because fakes have no unflushed data. */
     @Override
     public void writeWithoutFlush(int index) {}
 
@@ -71,7 +71,7 @@ public record FakesUnderTest(FakeServers world, List<FakePostgresServer> servers
     @Override
     public void close() {}
 
-    /** A commit on a fake. */
+    /** A commit on a fake server. */
     private record Written(FakePostgresServer primary, FakeCommit commit) implements Commit {
         @Override
         public boolean isAcknowledged() {

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A standby's way to its primary, and what must not interrupt it. */
+/** Tests how a standby starts following its primary, and what must not interrupt that. */
 class FollowStoryTest {
     private static final Duration SOON = Duration.ofSeconds(5);
 
@@ -29,8 +29,8 @@ class FollowStoryTest {
         assertThat(cut.isHolding()).as(cluster.toString()).isFalse();
         assertThat(cluster.b().server().isStreaming()).as(cluster.toString()).isTrue();
         cluster.b().server().steps().mend(Step.ADMIT);
-        // The next attempt waits until the last of the failures is long enough ago.
-        cluster.passUntil(Duration.ofSeconds(11), "node-b lets readers in", () -> hasFollowed(cluster.b()));
+        // The next attempt is delayed by the backoff after the last failure.
+        cluster.passUntil(Duration.ofSeconds(11), "node-b accepts read-only connections", () -> hasFollowed(cluster.b()));
     }
 
     @Test
@@ -40,7 +40,7 @@ class FollowStoryTest {
         cluster.b().server().steps().mend(Step.ADMIT);
         Gate cut = cluster.b().server().holdAt(Step.CUT);
 
-        cluster.passUntil(Duration.ofSeconds(11), "node-b lets readers in", () -> hasFollowed(cluster.b()));
+        cluster.passUntil(Duration.ofSeconds(11), "node-b accepts read-only connections", () -> hasFollowed(cluster.b()));
 
         assertThat(cut.isHolding()).as(cluster.toString()).isFalse();
         assertThat(cluster.b().server().isStreaming()).as(cluster.toString()).isTrue();
@@ -54,7 +54,7 @@ class FollowStoryTest {
 
         cluster.passUntil(Duration.ofMinutes(1), "it is cloned", () -> clones(standby) == 1);
         cluster.pass(Duration.ofMinutes(1));
-        assertThat(clones(standby)).as("clones, while none helps").isEqualTo(1);
+        assertThat(clones(standby)).as("the number of clones while cloning does not help").isEqualTo(1);
 
         standby.server().steps().mend(Step.START);
         cluster.passUntil(
@@ -177,7 +177,7 @@ class FollowStoryTest {
         return node.notes().stream().filter(note -> note.rule().equals("N56")).count();
     }
 
-    /** It has been pointed at the primary, and every attempt to let readers in fails. */
+    /** Makes the node stream from the primary while every attempt to accept read-only connections fails. */
     private void streamWithoutReaders(LoopNode node) {
         node.server().steps().failAlwaysAt(Step.ADMIT);
         node.server().endBy("a crash");

@@ -2,7 +2,10 @@ package io.quorate.agent.loop;
 
 import java.util.Optional;
 
-/** Stops an agent as a whole, as a debugger or an overloaded machine does: every call that it makes waits. Thread-safe. */
+/**
+ * Freezes a whole agent, as a debugger or an overloaded machine does, by blocking every call that it makes.
+ * Thread-safe.
+ */
 final class Freeze {
     private volatile Optional<Gate> gate = Optional.empty();
 
@@ -10,13 +13,13 @@ final class Freeze {
         gate = Optional.of(new Gate("frozen agent"));
     }
 
-    /** Begins, and returns when a call of the agent has been stopped. */
+    /** Starts the freeze, and waits until a call of the agent is blocked. */
     void awaitHeld() {
         begin();
         gate.ifPresent(Gate::awaitReached);
     }
 
-    /** What it lets go on may come to another freeze at once. */
+    /** Ends the freeze. A released call may immediately run into another freeze. */
     void end() {
         Optional<Gate> held = gate;
         gate = Optional.empty();
@@ -27,7 +30,7 @@ final class Freeze {
         return gate.isPresent();
     }
 
-    /** To be called at the border of the agent. */
+    /** Blocks while the freeze is on. This is called wherever the agent calls one of its ports. */
     void hold() {
         gate.ifPresent(Gate::passUninterruptibly);
     }

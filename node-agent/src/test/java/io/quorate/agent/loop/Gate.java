@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** A place where one call is held until the test lets it go on. Thread-safe. */
+/** Blocks one call until the test releases it. Thread-safe. */
 final class Gate {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
@@ -16,13 +16,13 @@ final class Gate {
         this.name = name;
     }
 
-    /** Waits until the gate is open. An interrupt ends the wait, and stays set. */
+    /** Waits until the gate is open. An interrupt ends the wait, and the interrupt flag stays set. */
     void pass() {
         reached.countDown();
-        await(opened, "nobody opened the gate '" + name + "'");
+        await(opened, "the gate '" + name + "' was not opened");
     }
 
-    /** As {@link #pass}, and no interrupt ends it. */
+    /** Waits like {@link #pass}, but ignores interrupts. */
     void passUninterruptibly() {
         boolean isInterrupted = Thread.interrupted();
         while (isClosed()) {
@@ -34,9 +34,9 @@ final class Gate {
         }
     }
 
-    /** Until somebody stands before it. */
+    /** Waits until a call has reached the gate. */
     void awaitReached() {
-        await(reached, "nobody came to the gate '" + name + "'");
+        await(reached, "no call reached the gate '" + name + "'");
     }
 
     void open() {

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of a cluster when guards are killed, or are slow. {@link SafetyCheck} watches that each primary has one. */
+/** Tests a cluster whose guards are killed or slow. {@link SafetyCheck} verifies that every primary has a guard. */
 class GuardStoryTest {
     private static final Duration SOON = Duration.ofSeconds(3);
     private static final Duration SLOW = Duration.ofMillis(1500);
@@ -42,12 +42,12 @@ class GuardStoryTest {
 
         cluster.passUntil(
                 LoopCluster.USABLE.plus(LoopCluster.STEP),
-                "the guard has ended node-a",
+                "the guard has killed node-a's server",
                 () -> !cluster.a().server().isWritable());
 
         assertThat(cluster.a().server().ends()).containsExactly("the guard");
         assertThat(cluster.a().guard().isComplete())
-                .as("the other was put back")
+                .as("the other guard was restarted")
                 .isTrue();
         cluster.a().server().freeze().end();
         cluster.passUntil(LoopCluster.LEASE, "another serves", () -> cluster.isServedIn(2));
@@ -77,7 +77,7 @@ class GuardStoryTest {
         cluster.isolate(cluster.a());
         cluster.passUntil(
                 left.plus(LoopCluster.STEP),
-                "node-a has ended its server",
+                "node-a has killed its server",
                 () -> !cluster.a().server().isWritable());
     }
 }

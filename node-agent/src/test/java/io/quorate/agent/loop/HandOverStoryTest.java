@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Switchovers, with and without a happy end. */
+/** Tests successful and failed switchovers. */
 class HandOverStoryTest {
     private static final Duration SOON = Duration.ofSeconds(4);
 
@@ -103,7 +103,7 @@ class HandOverStoryTest {
         Gate stopped = cluster.a().server().holdAt(Step.STOPPED);
         begin();
         cluster.passUntil(SOON, "node-a has stopped", stopped::isHolding);
-        // A renewal that is due goes first, and would keep the release waiting.
+        // A renewal that is due is proposed first, and would delay the release.
         cluster.settle();
         Duration longerThanAnybodyWaits = Duration.ofMillis(3500);
         cluster.logs().delay(longerThanAnybodyWaits);
@@ -134,7 +134,7 @@ class HandOverStoryTest {
 
         cluster.passUntil(
                 SOON,
-                "the switchover is called off",
+                "the switchover is cancelled",
                 () -> cluster.state().switchover().isEmpty());
         assertThat(cluster.state().lastSwitchover().orElseThrow().detail())
                 .startsWith("node-b cannot take over: its guard needs up to");
@@ -184,7 +184,7 @@ class HandOverStoryTest {
         begin();
         cluster.passUntil(
                 Duration.ofSeconds(28),
-                "the switchover is called off",
+                "the switchover is cancelled",
                 () -> cluster.state().switchover().isEmpty());
 
         assertThat(cluster.state().lastSwitchover().orElseThrow().detail()).startsWith("node-b has 32 MB to replay");

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of a server that lives and does not go on. */
+/** Tests how the agent handles a server that is running but hung. */
 class HangStoryTest {
     private static final Duration SOON = Duration.ofSeconds(3);
     private static final Duration SILENCE = NodeFactsReader.LONGEST_SILENCE.plus(LoopCluster.STEP.multipliedBy(2));
@@ -49,7 +49,10 @@ class HangStoryTest {
         anotherTakesOver(isEndedAfter(hangs));
     }
 
-    /** Returns what holds its next start: nor does it start while the disk is frozen. */
+    /**
+     * Makes the primary hang and waits until it is killed. Returns the gate that blocks its next start, because a
+     * server cannot start while its disk is frozen either.
+     */
     private Gate isEndedAfter(Consumer<FakeHang> hangs) {
         Gate restart = cluster.a().server().holdAt(FakeSteps.Step.START);
         hangs.accept(cluster.a().server().hang());
@@ -102,7 +105,7 @@ class HangStoryTest {
         cluster.b().server().hang().stopAnswering();
 
         cluster.passUntil(
-                SILENCE, "node-b was ended", () -> !cluster.b().server().ends().isEmpty());
+                SILENCE, "node-b was killed", () -> !cluster.b().server().ends().isEmpty());
 
         cluster.passUntil(SOON, "node-b streams", () -> cluster.b().server().isStreaming());
         assertThat(cluster.isServedIn(1)).as(cluster.toString()).isTrue();
@@ -127,7 +130,7 @@ class HangStoryTest {
         assertThat(cluster.a().server().isWritable()).as(cluster.toString()).isTrue();
         assertThat(cluster.a().server().ends()).isEmpty();
         cluster.propose(new ResumeCluster("a test"));
-        cluster.passUntil(LoopCluster.LEASE, "somebody serves in epoch 2", () -> cluster.isServedIn(2));
+        cluster.passUntil(LoopCluster.LEASE, "a node serves in epoch 2", () -> cluster.isServedIn(2));
         assertThat(cluster.state().pause().kind()).isEqualTo(PauseState.Kind.RUNNING);
         assertThat(cluster.a().server().ends()).containsExactly("the agent");
     }

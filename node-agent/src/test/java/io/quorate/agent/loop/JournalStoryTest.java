@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What people can read afterwards of who decided what, and why. */
+/** Tests what the event log records about who made each decision, and why. */
 class JournalStoryTest {
     private final LoopCluster cluster = LoopCluster.healthy();
 

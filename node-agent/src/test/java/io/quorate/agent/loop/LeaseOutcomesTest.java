@@ -14,7 +14,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Renewals and releases whose outcomes come late, never, or in another order: what is not known to count does not. */
+/**
+ * Tests lease renewals and releases whose outcomes arrive late, never, or out of order. A renewal counts only if it is
+ * known to have been applied.
+ */
 class LeaseOutcomesTest {
     private static final Duration SOON = Duration.ofSeconds(4);
     private static final Duration DELAY = Duration.ofSeconds(1);
@@ -40,7 +43,7 @@ class LeaseOutcomesTest {
         assertThat(cluster.b().server().isWritable()).as(cluster.toString()).isFalse();
         assertThat(cluster.c().server().isWritable()).as(cluster.toString()).isFalse();
         cluster.logs().deliverOutcomes();
-        cluster.passUntil(SOON, "somebody serves", this::isServed);
+        cluster.passUntil(SOON, "a node serves", this::isServed);
     }
 
     @Test
@@ -64,7 +67,7 @@ class LeaseOutcomesTest {
 
         assertThat(cluster.a().server().isWritable()).as(cluster.toString()).isFalse();
         cluster.a().guard().takeOrders(true);
-        cluster.passUntil(SOON, "somebody serves", this::isServed);
+        cluster.passUntil(SOON, "a node serves", this::isServed);
     }
 
     @Test
@@ -80,7 +83,7 @@ class LeaseOutcomesTest {
         assertThat(cluster.a().server().promotions()).hasSize(1);
         cluster.logs().delay(Duration.ZERO);
         cluster.logs().deliverOutcomes();
-        cluster.passUntil(SOON, "somebody serves in epoch 2", () -> cluster.isServedIn(2));
+        cluster.passUntil(SOON, "a node serves in epoch 2", () -> cluster.isServedIn(2));
     }
 
     @Test
@@ -98,7 +101,7 @@ class LeaseOutcomesTest {
         assertThat(cluster.a().server().starts()).isEqualTo(1);
         assertThat(cluster.a().clock().isSafe()).isFalse();
         cluster.logs().delay(Duration.ZERO);
-        cluster.passUntil(SOON, "somebody serves", this::isServed);
+        cluster.passUntil(SOON, "a node serves", this::isServed);
     }
 
     @Test
@@ -115,7 +118,7 @@ class LeaseOutcomesTest {
         assertThat(cluster.a().clock().deadline()).as(cluster.toString()).isEmpty();
         assertThat(cluster.a().server().starts()).isEqualTo(1);
         cluster.logs().delay(Duration.ZERO);
-        cluster.passUntil(SOON, "somebody serves", this::isServed);
+        cluster.passUntil(SOON, "a node serves", this::isServed);
     }
 
     @Test
@@ -178,14 +181,14 @@ class LeaseOutcomesTest {
 
         cluster.passUntil(
                 LoopCluster.LEASE,
-                "node-b has given the lease back",
+                "node-b has released the lease",
                 () -> cluster.state()
                         .lease()
                         .filter(lease -> lease.holder().equals(b.id()))
                         .isEmpty());
         assertThat(cluster.state().history()).as("promotions").hasSize(1);
         b.server().replication().hideIncarnation(false);
-        cluster.passUntil(SOON, "somebody serves", this::isServed);
+        cluster.passUntil(SOON, "a node serves", this::isServed);
     }
 
     private static Promise promise(LoopNode node) {

@@ -22,15 +22,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Real agents' loops on logs in memory, with servers, guards and a network that are fakes. Time passes in small steps, and each waits
- * until every loop has taken in what the one before has brought: a busy machine makes a test slower, not different. A {@link
- * SafetyCheck} watches at every event; what it finds fails the next wait.
+ * Runs real control loops on in-memory Raft logs, with fake servers, guards and network. Time advances in small steps,
+ * and each step waits until every loop has processed the previous one, so a busy machine makes a test slower but does
+ * not change its result. A {@link SafetyCheck} runs at every event, and a violation fails the next wait.
  */
 final class LoopCluster implements AutoCloseable {
     static final Duration STEP = Duration.ofMillis(250);
     static final Duration LEASE = ClusterSettings.DEFAULT.leaseDuration();
 
-    /** From before a renewal is sent until the end of what it is worth. */
+    /** The time for which a renewal makes the lease usable, counted from just before it is sent. */
     static final Duration USABLE = LEASE.minus(ClusterSettings.DEFAULT.leaseMargin());
 
     private static final List<NodeId> NODES = List.of(ClusterStates.NODE_A, ClusterStates.NODE_B, ClusterStates.NODE_C);
@@ -54,7 +54,7 @@ final class LoopCluster implements AutoCloseable {
         NODES.forEach(id -> nodes.put(id, new LoopNode(id, logs, world, time, check, board, founding)));
     }
 
-    /** All agents run, node-c coordinates, and nothing has been decided yet. */
+    /** Returns a cluster in which all agents run, node-c is the coordinator, and nothing has been decided yet. */
     static LoopCluster started() {
         LoopCluster cluster = new LoopCluster(ClusterSettings.DEFAULT);
         cluster.logs.elect(ClusterStates.NODE_C);
@@ -62,7 +62,10 @@ final class LoopCluster implements AutoCloseable {
         return cluster;
     }
 
-    /** node-a is primary in epoch 1, the others stream from it, and node-c coordinates; all agents have just been started again. */
+    /**
+     * Returns a cluster in which node-a is the primary in epoch 1, the others stream from it, node-c is the
+     * coordinator, and all agents have just been restarted.
+     */
     static LoopCluster healthy() {
         return healthy(ClusterSettings.DEFAULT);
     }
@@ -75,7 +78,10 @@ final class LoopCluster implements AutoCloseable {
                 new CrashPolicy(CrashPolicy.Action.FAILOVER, usual.restartTimeout(), usual.minFailoverInterval()));
     }
 
-    /** With durability quorum or strict: one acknowledgement of either standby. */
+    /**
+     * Returns a healthy cluster with the given settings. With durability quorum or strict, either standby's
+     * acknowledgement is enough.
+     */
     static LoopCluster healthy(ClusterSettings settings) {
         return healthy(settings, CrashPolicy.DEFAULT);
     }
@@ -96,7 +102,7 @@ final class LoopCluster implements AutoCloseable {
                 Duration.ofSeconds(3),
                 "node-a serves under its lease and two standbys stream",
                 () -> cluster.isHealthy() && cluster.a().clock().isSafe());
-        // A holder that has not seen its own server serve would restart it in place, and not hand over.
+        // A holder that has not seen its own server serve would restart it in place instead of releasing the lease.
         cluster.a().server().forgetLook();
         cluster.settle();
         return cluster;
@@ -123,7 +129,7 @@ final class LoopCluster implements AutoCloseable {
     LoopNode node(NodeId id) {
         LoopNode node = nodes.get(id);
         if (node == null) {
-            throw new IllegalArgumentException(id + " is none of " + NODES);
+            throw new IllegalArgumentException(id + " is not one of " + NODES);
         }
         return node;
     }
@@ -136,7 +142,7 @@ final class LoopCluster implements AutoCloseable {
         return time.now();
     }
 
-    /** What the entries of the log come to, whoever has applied them. */
+    /** Returns the most advanced state that any node has applied. */
     ClusterState state() {
         return NODES.stream()
                 .map(id -> logs.log(id).applied())
@@ -149,18 +155,18 @@ final class LoopCluster implements AutoCloseable {
         return state().lastEpoch();
     }
 
-    /** Somebody serves clients in this epoch. */
+    /** Returns true if some node serves clients in this epoch. */
     boolean isServedIn(long epoch) {
         return epoch().equals(new Epoch(epoch))
                 && nodes.values().stream().anyMatch(node -> node.server().serves());
     }
 
-    /** As an operator, at the leader. */
+    /** Proposes a command at the leader, as an operator would. */
     ProposalOutcome propose(ClusterCommand command) {
         return proposeAs(node(logs.leader().orElseThrow()), command);
     }
 
-    /** As this node's agent, which must not run. */
+    /** Proposes a command on behalf of this node's agent, which must not be running. */
     ProposalOutcome proposeAs(LoopNode node, ClusterCommand command) {
         SafetyCheck.Attempt attempt = check.proposed(node.id(), command);
         ProposalOutcome outcome = logs.log(logs.leader().orElseThrow())
@@ -170,28 +176,28 @@ final class LoopCluster implements AutoCloseable {
         return outcome;
     }
 
-    /** The node's server dies, and does not come up before the gate is opened. */
+    /** Crashes the node's server. It does not start again until the returned gate is opened. */
     Gate crash(LoopNode node) {
         Gate restart = node.server().holdAt(FakeSteps.Step.START);
         node.server().endBy("a crash");
         return restart;
     }
 
-    /** Cuts a node off from the others, its log and its server's streaming included. */
+    /** Isolates a node from the others, including its Raft log and its server's replication. */
     void isolate(LoopNode node) {
         world.cutOff(node.id());
         logs.isolate(node.id());
     }
 
-    /** Ends every isolation. */
+    /** Ends all isolation. */
     void heal() {
         world.heal();
         logs.heal();
     }
 
     /**
-     * The agent of this node goes on. Its server is not started before the thread that watches the deadline has ended what it was at: it would
-     * end the new one, and another node might be chosen.
+     * Unfreezes the node's agent. Its server is not started until the deadline thread has finished its pending kill,
+     * which would otherwise hit the new server and might get another node elected.
      */
     void thaw(LoopNode node) {
         Gate restart = node.server().holdAt(FakeSteps.Step.START);
@@ -200,14 +206,14 @@ final class LoopCluster implements AutoCloseable {
         restart.open();
     }
 
-    /** Lets time pass. */
+    /** Advances time by the given duration. */
     void pass(Duration duration) {
         for (Duration left = duration; left.compareTo(Duration.ZERO) > 0; left = left.minus(STEP)) {
             step();
         }
     }
 
-    /** Lets time pass until it holds, for at most this long. */
+    /** Advances time until the condition holds, and fails after the limit. */
     void passUntil(Duration limit, String description, BooleanSupplier condition) {
         Duration until = time.now().plus(limit);
         settle();
@@ -219,7 +225,7 @@ final class LoopCluster implements AutoCloseable {
         }
     }
 
-    /** Every loop has taken in what has happened so far; no time passes. */
+    /** Waits until every loop has processed all events so far, without advancing time. */
     void settle() {
         for (int round = 0; round < 2; round++) {
             Map<NodeId, Long> before = new HashMap<>();
@@ -230,19 +236,22 @@ final class LoopCluster implements AutoCloseable {
         requireSafe();
     }
 
-    /** A look that was held is told at last; returns when the loop has taken it in. */
+    /** Releases a blocked observation, and waits until the loop has processed it. */
     void tell(Gate heldLook, LoopNode node) {
         long looks = node.server().looks();
         heldLook.open();
-        // The watch looks again when it has told what it had.
+        // The watch observes again only after it has delivered its previous observation.
         awaitAll(each -> node.server().looks() > looks);
         settle();
     }
 
-    /** The watch has looked at its server from now on, and the loop has taken it in: also while an operation is held, or the server hangs. */
+    /**
+     * Waits until the node's server has been observed after this call and the loop has processed that, even while an
+     * operation is blocked or the server hangs.
+     */
     void awaitLook(LoopNode node) {
         long looks = node.server().looks();
-        // It looks again when it has told what it had.
+        // The watch observes again only after it has delivered its previous observation.
         awaitAll(each -> node.server().looks() >= looks + 2);
         settle();
     }
@@ -260,7 +269,7 @@ final class LoopCluster implements AutoCloseable {
         while (!nodes.values().stream().allMatch(isReady)) {
             if (System.nanoTime() - until > 0) {
                 throw new AssertionError(
-                        "the loops do not come to rest within " + REAL_LIMIT + " of real time\n" + this);
+                        "the loops did not become idle within " + REAL_LIMIT + " of real time\n" + this);
             }
             nodes.values().stream().filter(LoopNode::takesTurns).forEach(LoopNode::wake);
             LockSupport.parkNanos(POLL.toNanos());
@@ -273,7 +282,7 @@ final class LoopCluster implements AutoCloseable {
         }
     }
 
-    /** Ends every agent. What the check has found since the last wait fails the test. */
+    /** Stops every agent. A safety violation since the last wait fails the test. */
     @Override
     public void close() {
         nodes.values().forEach(LoopNode::close);

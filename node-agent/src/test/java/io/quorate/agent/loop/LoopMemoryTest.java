@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** For how long people are told of what has failed, and what the looks at a server add up to. */
+/** Tests how long failures are reported, and what the loop derives from a series of server observations. */
 class LoopMemoryTest {
     private static final Remark FAILURE = StandbyActions.CLONING.failure("no free sender");
 
@@ -61,13 +61,13 @@ class LoopMemoryTest {
         memory.sawServer(seen(ServerProcess.DOWN), true);
         memory.sawServer(without, true);
         assertThat(memory.view().orphaned())
-                .as("a look that has not ended in time")
+                .as("an observation that timed out")
                 .isEmpty();
 
         memory.sawServer(seen(ServerProcess.PRIMARY), true);
         memory.sawServer(without, true);
         pass(Duration.ofMillis(70));
-        assertThat(memory.view().orphaned()).as("before a second look").contains(Duration.ZERO);
+        assertThat(memory.view().orphaned()).as("before a second observation").contains(Duration.ZERO);
         memory.sawServer(without, true);
         pass(Duration.ofMillis(950));
         memory.sawServer(without, true);

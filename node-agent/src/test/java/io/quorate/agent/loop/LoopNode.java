@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** One node: a server and a guard that live on, and an agent that can be killed, frozen and started again. */
+/** One simulated node, with a server and a guard that keep running while its agent is killed, frozen or restarted. */
 final class LoopNode {
     private static final Duration END = Duration.ofSeconds(1);
 
@@ -76,12 +76,12 @@ final class LoopNode {
         return new GuardStopTime(LeaseArithmetic.GUARD_STOP_TIME, List.of(stopTime), Optional.empty());
     }
 
-    /** What the agents of this node noted for people. */
+    /** Returns the events that this node's agents have recorded. */
     List<Note> notes() {
         return notes;
     }
 
-    /** Takes effect when the agent is started. */
+    /** Sets the crash policy, which takes effect when the agent is started. */
     void configure(CrashPolicy policy) {
         crashPolicy = policy;
     }
@@ -121,7 +121,7 @@ final class LoopNode {
         return isEnded;
     }
 
-    /** The agent is stopped: first what it does, then its log. Server and guard live on. */
+    /** Stops the agent: first its loop, then its Raft log. The server and the guard keep running. */
     void stopAgent() {
         Agent stopped = agent.orElseThrow();
         agent = Optional.empty();
@@ -130,33 +130,33 @@ final class LoopNode {
         stopped.fence().close();
     }
 
-    /** As by a polite signal: the lease is kept for longer before it stops. */
+    /** Asks the agent to exit as a termination signal does, so that it extends the lease before it stops. */
     CompletableFuture<Void> leave() {
         return agent.orElseThrow().loop().leave();
     }
 
-    /** A new process of the agent, with a log that has forgotten what it had applied. */
+    /** Starts a new agent process, whose Raft log has forgotten what it had applied. */
     void restartAgent() {
         logs.restart(id);
         startAgent();
     }
 
-    /** As an operator, at this node's agent. */
+    /** Sends an operator's request to this node's agent. */
     CompletableFuture<ActionResult<List<PendingRestart>>> order(ServerRequest order) {
         return agent.orElseThrow().loop().order(order);
     }
 
-    /** The same for a restart that is used for something. */
+    /** Requests a restart that runs an action while the server is down. */
     CompletableFuture<ActionResult<List<PendingRestart>>> restart(Runnable whileDown) {
         return agent.orElseThrow().loop().restart(phase -> whileDown.run());
     }
 
-    /** As an operator on this machine. */
+    /** Stops the server, as an operator on this machine would. */
     CompletableFuture<Void> stop(Duration limit, List<String> news) {
         return agent.orElseThrow().loop().stopServer(StopLimit.fixed(limit), news::add);
     }
 
-    /** As whoever finds that this node cannot take part any more. */
+    /** Fences the node, as any component does that finds that the node can no longer participate. */
     void fence(String reason) {
         agent.orElseThrow().loop().fence(reason);
     }
@@ -189,7 +189,7 @@ final class LoopNode {
         return server;
     }
 
-    /** The record of what its server has promised is damaged. */
+    /** Corrupts the stored promise of the node's server. */
     void garblePromise() {
         world.garblePromise(id);
     }
@@ -198,7 +198,7 @@ final class LoopNode {
         return guard;
     }
 
-    /** What its guard needs from now on to end the server, as a trial tells. */
+    /** Sets the time that the guard needs to kill the server, as a measurement would report it. */
     void tried(Duration guardStopTime) {
         stopTime = guardStopTime;
     }
@@ -211,37 +211,37 @@ final class LoopNode {
         return board.statusOf(id).orElseThrow();
     }
 
-    /** Every role that it said it had, without repetitions in a row. */
+    /** Returns every role that the node has reported, without consecutive repetitions. */
     List<NodeRole> roles() {
         return board.rolesOf(id);
     }
 
-    /** What its agent has proposed and was not told the outcome of. */
+    /** Returns the number of the agent's proposals that have no outcome yet. */
     int pendingProposals() {
         return agent.orElseThrow().log().pending();
     }
 
-    /** Stops the agent's loop, and none of its other threads. */
+    /** Returns a freeze that blocks only the agent's control loop. */
     Freeze hang() {
         return hang;
     }
 
-    /** Stops a thread between two steps, and no other. Not the loop's: that is {@link #hang}. */
+    /** Returns a freeze that blocks a single thread between two steps. Use {@link #hang} for the loop thread. */
     Freeze standstill() {
         return standstill;
     }
 
-    /** Between the steps of its agents. */
+    /** Returns the boundaries between the steps of this node's agents. */
     PortBoundaries boundaries() {
         return boundaries;
     }
 
-    /** Why the agent wanted to leave. */
+    /** Returns the reasons for which the agent asked to exit. */
     List<String> exits() {
         return exits;
     }
 
-    /** It runs, and takes part in what happens. */
+    /** Returns true if the agent's loop is running and not frozen. */
     boolean takesTurns() {
         return agent.isPresent() && !server.freeze().isOn() && !hang.isOn();
     }
@@ -250,7 +250,7 @@ final class LoopNode {
         return board.turnsOf(id);
     }
 
-    /** Nothing is about to happen here before time passes or a gate is opened. */
+    /** Returns true if nothing will happen on this node until time advances or a gate is opened. */
     boolean isCalm() {
         Optional<Agent> running = agent;
         if (running.isEmpty() || server.freeze().isOn()) {
@@ -278,10 +278,10 @@ final class LoopNode {
                         + status.problems())
                 .orElse("nothing");
         String own = agent.map(running ->
-                        running + (server.freeze().isOn() ? ", frozen" : "") + (isCalm() ? "" : ", not calm"))
+                        running + (server.freeze().isOn() ? ", frozen" : "") + (isCalm() ? "" : ", not idle"))
                 .orElse("no agent");
         return server + "\n    " + guard + "; " + own + "; turns " + turns() + "; says " + said
-                + (exits.isEmpty() ? "" : "; leaves: " + exits);
+                + (exits.isEmpty() ? "" : "; exits: " + exits);
     }
 
     private record Agent(AgentLoop loop, LeaseClock clock, DeadlineFence fence, WatchedLog log) {

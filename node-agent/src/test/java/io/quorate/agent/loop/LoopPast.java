@@ -9,12 +9,15 @@ import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What a loop has lived through. Its own memory does, so that no test has one that no loop could have. */
+/**
+ * Builds a control loop's memory for tests. It uses the real {@code LoopMemory}, so that no test gets a state that a
+ * real loop could not have.
+ */
 public final class LoopPast {
     private final AtomicLong nanoTime = new AtomicLong();
     private final LoopMemory memory = new LoopMemory(nanoTime::get, CrashPolicy.DEFAULT);
 
-    /** Its server was seen as primary in that epoch. */
+    /** Records that the server was seen as the primary in the given epoch. */
     public LoopPast served(Epoch epoch) {
         memory.served(epoch);
         return this;
@@ -25,14 +28,14 @@ public final class LoopPast {
         return this;
     }
 
-    /** Its server looked like this for so long, while a primary was up. */
+    /** Records that the server was in the given state for the given time, while a primary was running. */
     public LoopPast saw(ServerObservation server, Duration time) {
         memory.sawServer(server, true);
         nanoTime.addAndGet(time.toNanos());
         return this;
     }
 
-    /** By the primary, about its WAL. */
+    /** Records the primary's response about its WAL. */
     public LoopPast told(UpstreamAnswer said) {
         memory.told(said);
         return this;

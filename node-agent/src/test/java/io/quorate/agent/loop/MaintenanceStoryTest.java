@@ -9,7 +9,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A node whose PostgreSQL an operator looks after for a while. */
+/** Tests a node in maintenance, whose PostgreSQL server the operator manages. */
 class MaintenanceStoryTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 
@@ -50,7 +50,7 @@ class MaintenanceStoryTest {
         assertThat(counts(cluster.b().id())).isFalse();
         assertThat(cluster.a().server().serves()).isTrue();
         set(cluster.b(), false);
-        cluster.passUntil(SOON, "node-b counts again", () -> counts(cluster.b().id()));
+        cluster.passUntil(SOON, "node-b is synchronous again", () -> counts(cluster.b().id()));
     }
 
     @Test
@@ -94,10 +94,10 @@ class MaintenanceStoryTest {
     @Test
     void what_the_node_promised_before_counts_no_more() {
         set(Member.Change.of(cluster.b().id()).withMayAcknowledge(false));
-        cluster.passUntil(SOON, "only node-c counts", () -> !counts(cluster.b().id()));
+        cluster.passUntil(SOON, "only node-c is synchronous", () -> !counts(cluster.b().id()));
         Gate c = cluster.crash(cluster.c());
         Gate a = cluster.crash(cluster.a());
-        // Else it may keep its lease, to start again.
+        // Otherwise node-a could keep its lease and restart in place.
         cluster.isolate(cluster.a());
         cluster.passUntil(
                 Duration.ofSeconds(20),

@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A pause takes the deadline away, and a resume gives back only what a renewal has earned. */
+/** Tests that a pause removes the lease deadline, and that after a resume only a renewal sets a new one. */
 class PauseStoryTest {
     private static final Duration SOON = Duration.ofSeconds(3);
 
@@ -122,7 +122,7 @@ class PauseStoryTest {
         assertThat(cluster.a().pendingProposals()).isGreaterThan(2);
         assertThat(cluster.a().server().isWritable()).as(cluster.toString()).isFalse();
         cluster.heal();
-        cluster.passUntil(LoopCluster.LEASE.multipliedBy(2), "somebody serves", this::isServed);
+        cluster.passUntil(LoopCluster.LEASE.multipliedBy(2), "a node serves", this::isServed);
         assertThat(isRunning()).isTrue();
     }
 

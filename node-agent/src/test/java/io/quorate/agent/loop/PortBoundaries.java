@@ -14,11 +14,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The boundaries between two steps of an agent: before and after each call of its ports, and before and after each question that a port
- * asks back. What an agent does between two of them touches its own memory only. A test lets it stop at one of them. Thread-safe.
+ * Tracks the boundaries between the steps of an agent: before and after each call to one of its ports, and before and
+ * after each callback from a port. Between two boundaries, an agent changes only its own memory. A test can stop the
+ * agent at any boundary. Thread-safe.
  */
 final class PortBoundaries {
-    /** Calls that change nothing. */
+    /** The names of the calls that change nothing. */
     private static final Set<String> LOOKS = Set.of(
             "observe",
             "problems",
@@ -32,18 +33,20 @@ final class PortBoundaries {
 
     private final Freeze freeze;
 
-    // Guarded by this.
+    // The following fields are guarded by this object's lock.
     private final List<Boundary> passed = new ArrayList<>();
     private final Map<String, Integer> counts = new HashMap<>();
     private Optional<Boundary> awaited = Optional.empty();
     private Runnable stop = () -> {};
 
     /**
+     * One boundary between two steps.
+     *
      * @param step the call, and whether it is about to be made or has been made
-     * @param time counted from 1
+     * @param time the occurrence of that step, counted from 1
      */
     record Boundary(String step, int time) {
-        /** Before this call, after it, or at a question in it. */
+        /** Returns true if this boundary is before or after the given call, or at a callback within it. */
         boolean isOf(String call) {
             return step.endsWith(" " + call);
         }
@@ -54,31 +57,35 @@ final class PortBoundaries {
         }
     }
 
-    /** @param freeze stops the agent as a whole: every call, those that only look included */
+    /**
+     * Creates the tracker.
+     *
+     * @param freeze freezes the whole agent, including read-only calls
+     */
     PortBoundaries(Freeze freeze) {
         this.freeze = freeze;
     }
 
-    /** The same port, with its boundaries. */
+    /** Returns a proxy for the port that records its boundaries. */
     <T> T around(Class<T> port, T real) {
         return port.cast(Proxy.newProxyInstance(
                 port.getClassLoader(), new Class<?>[] {port}, (proxy, method, given) -> call(real, method, given)));
     }
 
-    /** From now on each step is counted anew. */
+    /** Resets the recorded boundaries and their counts. */
     synchronized void begin() {
         passed.clear();
         counts.clear();
     }
 
-    /** The agent's thread that comes to it runs this, once. */
+    /** Makes the agent thread that reaches the boundary run the given action, once. */
     synchronized void stopAt(Boundary boundary, Runnable onThread) {
         begin();
         awaited = Optional.of(boundary);
         stop = onThread;
     }
 
-    /** Those since the beginning, in their order. */
+    /** Returns the boundaries that were passed since the last reset, in order. */
     synchronized List<Boundary> passed() {
         return List.copyOf(passed);
     }

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 
 /**
- * Accidents in any order, then peace: whatever happens, {@link SafetyCheck} finds nothing, and afterwards somebody serves. A seed
- * gives the same accidents again; which thread is how far when they happen is not repeated.
+ * Injects faults in random order and then heals them all. {@link SafetyCheck} must find no violation, and a primary
+ * must serve afterwards. A seed repeats the same faults, but not the timing of the threads.
  */
 class RandomStoryTest {
     private static final int ACCIDENTS = 25;
@@ -57,7 +57,7 @@ class RandomStoryTest {
         }
     }
 
-    /** Whoever serves is written to; what it acknowledges must never be missed again. */
+    /** Writes to the node that is serving. No commit that it acknowledges may ever be lost. */
     private void write() {
         List.of(cluster.a(), cluster.b(), cluster.c()).stream()
                 .map(LoopNode::server)
@@ -71,23 +71,23 @@ class RandomStoryTest {
         LoopNode node = List.of(cluster.a(), cluster.b(), cluster.c()).get(random.nextInt(3));
         switch (random.nextInt(19)) {
             case 0, 1 -> tell(node, "crashes", () -> node.server().endBy("a crash"));
-            case 2 -> tell(node, "is cut off", () -> isolate(node));
+            case 2 -> tell(node, "is partitioned", () -> isolate(node));
             case 3 -> tell(node, "heals", this::heal);
             case 4 -> tell(node, "freezes or thaws", () -> freezeOrThaw(node));
             case 5 -> tell(node, "stops or starts", () -> stopOrStart(node));
             case 6 -> tell(node, "outcomes are lost", () -> cluster.logs().loseOutcomes());
-            case 7 -> tell(node, "outcomes are told", () -> cluster.logs().deliverOutcomes());
+            case 7 -> tell(node, "outcomes are delivered", () -> cluster.logs().deliverOutcomes());
             case 8 -> delay(node, 250L * random.nextInt(8));
             case 9 -> tell(node, "is elected", () -> elect(node));
             case 10 -> tell(node, "pause or resume", this::pauseOrResume);
             case 11 -> tell(node, "switchover", () -> switchOver(node));
             case 12 -> tell(node, "guard takes no orders", () -> node.guard().takeOrders(random.nextBoolean()));
-            case 13 -> tell(node, "its loop hangs or goes on", () -> hangOrGoOn(node));
+            case 13 -> tell(node, "its loop hangs or resumes", () -> hangOrGoOn(node));
             case 14 -> holdOrOpen(node);
             case 16, 17 ->
                 tell(
                         node,
-                        "its server hangs or goes on",
+                        "its server hangs or resumes",
                         () -> hangOrGoOn(node.server().hang()));
             case 15 -> tell(node, "one of its guards is killed", () -> killOneOfTwo(node.guard()));
             default -> failAt(node, FAILING.get(random.nextInt(FAILING.size())));
@@ -151,10 +151,13 @@ class RandomStoryTest {
         }
     }
 
-    /** Calls that are held at one node do not go on before another accident of this kind. */
+    /**
+     * Blocks a step on one node, or releases the blocked step. Blocked calls resume only at the next fault of this
+     * kind.
+     */
     private void holdOrOpen(LoopNode node) {
         if (held.isPresent()) {
-            tell(node, "what was held goes on", held.get()::open);
+            tell(node, "the blocked step resumes", held.get()::open);
             held = Optional.empty();
         } else {
             Step step = HOLDING.get(random.nextInt(HOLDING.size()));
@@ -167,7 +170,7 @@ class RandomStoryTest {
 
     private void stopOrStart(LoopNode node) {
         if (stopped.isPresent()) {
-            // An agent whose first look is held takes no turn, and no step of time would come to its end.
+            // An agent whose first observation is blocked never runs its loop, so virtual time could not advance.
             held.ifPresent(Gate::open);
             stopped.get().restartAgent();
             stopped = Optional.empty();
@@ -177,11 +180,11 @@ class RandomStoryTest {
         }
     }
 
-    /** As the service manager does. */
+    /** Restarts the agents that have exited, as the service manager does. */
     private void restartThoseThatLeft() {
         for (LoopNode node : List.of(cluster.a(), cluster.b(), cluster.c())) {
             if (!node.exits().isEmpty() && frozen.filter(node::equals).isEmpty()) {
-                told.add("\n" + cluster.now().toMillis() + " " + node.id() + " left: " + node.exits());
+                told.add("\n" + cluster.now().toMillis() + " " + node.id() + " exited: " + node.exits());
                 held.ifPresent(Gate::open);
                 node.exits().clear();
                 node.stopAgent();
@@ -251,7 +254,7 @@ class RandomStoryTest {
         if (cluster.state().pause().kind() == PauseState.Kind.PAUSED) {
             submit(new ResumeCluster("a test"));
         }
-        cluster.passUntil(PEACE, "one serves and two stream", this::isWhole);
+        cluster.passUntil(PEACE, "one node serves and two stream", this::isWhole);
     }
 
     private boolean isWhole() {

@@ -29,8 +29,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Two nodes with real PostgreSQL and real guards, and a witness that coordinates: their agents run in this process, on logs in memory.
- * In real time.
+ * A cluster of two nodes with real PostgreSQL servers and real guards, and a witness that coordinates. The agents run
+ * in this process, in real time, with in-memory Raft logs.
  */
 final class RealCluster implements AutoCloseable {
     private static final NodeId WITNESS = ClusterStates.WITNESS;
@@ -57,7 +57,7 @@ final class RealCluster implements AutoCloseable {
         witness = witness(founding);
     }
 
-    /** One primary, and one standby that counts. */
+    /** Creates a cluster with one primary and one synchronous standby. */
     static RealCluster healthy() throws IOException {
         RealCluster cluster = new RealCluster();
         try {
@@ -82,7 +82,7 @@ final class RealCluster implements AutoCloseable {
         return new RealNode(servers.node(index), logs.log(id), toLeader(), founding, sinkOf(id));
     }
 
-    /** It has no server: fakes that are never started stand in. */
+    /** Creates the witness. It has no server, so it gets fakes that are never started. */
     private AgentLoop witness(FoundCluster founding) {
         FakeServers nothing = new FakeServers();
         FakePostgresServer none = nothing.add(WITNESS);
@@ -157,9 +157,9 @@ final class RealCluster implements AutoCloseable {
         return logs.log(WITNESS).applied().state();
     }
 
-    /** Waits until so many standbys count. */
+    /** Waits until the given number of synchronous standbys is recorded. */
     void awaitRecorded(int standbys) {
-        await(standbys + " standbys count", () -> isRecorded(standbys));
+        await(standbys + " synchronous standbys are recorded", () -> isRecorded(standbys));
     }
 
     private boolean isRecorded(int standbys) {
@@ -168,10 +168,10 @@ final class RealCluster implements AutoCloseable {
                 .isPresent();
     }
 
-    /** One holds the lease and lets clients in, and the other streams from it and counts. */
+    /** Waits until one node holds the lease and accepts connections, and the other is its synchronous standby. */
     void awaitWhole() {
         await(
-                "one serves, the other streams and counts",
+                "one node serves, and the other is its synchronous standby",
                 () -> isRecorded(1)
                         && holder().filter(
                                         node -> node.serves() && otherThan(node).isStreaming())

@@ -28,7 +28,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A PostgreSQL with its two guards, and an agent in this process that can be frozen: whatever it asks of its ports waits. */
+/**
+ * A PostgreSQL server with its two guards, and an in-process agent that can be frozen, which blocks every call to its
+ * ports.
+ */
 final class RealNode implements AutoCloseable {
     private static final Path SCRIPT = Path.of("src/main/guard/guard.sh");
     private static final Duration END = Duration.ofSeconds(10);
@@ -49,7 +52,7 @@ final class RealNode implements AutoCloseable {
         this.guard = new Guard(SCRIPT, server.settings().data(), lease, time, BootId.read());
         LeaseClock clock = new LeaseClock(time);
         PostgresServer port = boundaries.around(PostgresServer.class, server.server());
-        // The deadline's thread is frozen with the others.
+        // The deadline thread is frozen together with the others.
         fence = DeadlineFence.start(clock, new ProcUptimeClock(), () -> port.endAtOnce(END));
         GuardStopTime stopTime =
                 new GuardStopTime(LeaseArithmetic.GUARD_STOP_TIME, List.of(Duration.ofMillis(100)), Optional.empty());
@@ -95,12 +98,12 @@ final class RealNode implements AutoCloseable {
         return boundaries;
     }
 
-    /** The end that its guards will act at; empty when they have none. */
+    /** Returns the deadline of the guards, or empty if they have none. */
     Optional<Duration> armedUntil() {
         return guard.isArmedUntil();
     }
 
-    /** As somebody who is no agent finds it. */
+    /** Returns true if the node is fenced, as seen from outside the agent. */
     boolean isFenced() {
         boolean isReadOnly =
                 server.processes().all().isEmpty() || server.server().observe().process() == ServerProcess.IN_RECOVERY;
@@ -116,7 +119,7 @@ final class RealNode implements AutoCloseable {
         return seen.process() == ServerProcess.PRIMARY && seen.admitsClients();
     }
 
-    /** Every process of its PostgreSQL is killed. */
+    /** Kills every process of the PostgreSQL server. */
     void kill() {
         server.processes().endAll(END);
     }
@@ -133,6 +136,6 @@ final class RealNode implements AutoCloseable {
     @Override
     public String toString() {
         return id() + (freeze.isOn() ? ", frozen" : "") + ", guards until " + armedUntil() + ", "
-                + server.server().observe() + (exits.isEmpty() ? "" : ", leaves: " + exits);
+                + server.server().observe() + (exits.isEmpty() ? "" : ", exits: " + exits);
     }
 }

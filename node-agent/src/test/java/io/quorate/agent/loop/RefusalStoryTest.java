@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of a server that answers, and does not let its agent in. */
+/** Tests servers that respond but reject their agent's connections. */
 class RefusalStoryTest {
     private static final Duration SOON = Duration.ofSeconds(3);
     private static final Duration LONG = NodeFactsReader.LONGEST_SILENCE.multipliedBy(6);
@@ -46,7 +46,7 @@ class RefusalStoryTest {
         cluster.b().server().hang().refuse(false);
         cluster.passUntil(
                 LoopCluster.LEASE,
-                "node-b counts",
+                "node-b is a synchronous standby",
                 () -> cluster.state()
                         .established()
                         .orElseThrow()

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Somebody gives the cluster back to its owner, with the data of node-a. */
+/** Tests detaching the cluster from Quorate, keeping the data of node-a. */
 class ReleaseStoryTest {
     private static final Duration SOON = Duration.ofSeconds(10);
-    /** In which another node would have taken over twice. */
+    /** A time in which another node could have taken over twice. */
     private static final Duration A_WHILE = LoopCluster.LEASE.multipliedBy(4);
 
     private final LoopCluster cluster = LoopCluster.healthy();
@@ -41,7 +41,7 @@ class ReleaseStoryTest {
 
         release();
 
-        cluster.passUntil(SOON, "the cluster has ended", () -> cluster.state().isReleased());
+        cluster.passUntil(SOON, "the cluster is detached", () -> cluster.state().isReleased());
         assertThat(cluster.a().server().ends()).containsExactly("a fast stop");
         assertThat(cluster.a().server().observe().fenceStands()).isTrue();
         assertThat(cluster.b().server().shows(written)).isTrue();
@@ -65,7 +65,7 @@ class ReleaseStoryTest {
         assertThat(cluster.a().server().serves()).as(cluster.toString()).isTrue();
     }
 
-    /** Nobody can tell from outside whether its data were given back: a person has to. */
+    /** The other nodes cannot determine whether the node's data was detached, so an operator must decide. */
     @Test
     void a_node_that_is_lost_in_the_middle_is_replaced_only_when_somebody_cancels_the_release() {
         Gate down = cluster.a().server().holdAt(Step.SHUT_DOWN);
@@ -98,7 +98,7 @@ class ReleaseStoryTest {
         cluster.heal();
 
         cluster.passUntil(
-                A_WHILE, "the cluster has ended", () -> cluster.state().isReleased());
+                A_WHILE, "the cluster is detached", () -> cluster.state().isReleased());
         assertThat(cluster.a().server().isRunning()).as(cluster.toString()).isFalse();
     }
 
@@ -118,13 +118,13 @@ class ReleaseStoryTest {
         cancel();
         cluster.passUntil(A_WHILE, "node-a serves again", () -> cluster.isServedIn(1));
         release();
-        cluster.passUntil(SOON, "the cluster has ended", () -> cluster.state().isReleased());
+        cluster.passUntil(SOON, "the cluster is detached", () -> cluster.state().isReleased());
     }
 
     @Test
     void a_node_that_is_stopped_after_the_end_leaves_the_owners_server_alone() {
         release();
-        cluster.passUntil(SOON, "the cluster has ended", () -> cluster.state().isReleased());
+        cluster.passUntil(SOON, "the cluster is detached", () -> cluster.state().isReleased());
         assertThat(cluster.a().server().startFenced(SOON)).isInstanceOf(ActionResult.Done.class);
 
         CompletableFuture<Void> stopped = cluster.a().stop(SOON, new ArrayList<>());

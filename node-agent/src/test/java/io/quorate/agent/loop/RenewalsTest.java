@@ -253,7 +253,7 @@ public class RenewalsTest {
         assertThat(kept).isNotDone();
     }
 
-    /** Both are applied in one breath after the log stood still, and answered on two threads. */
+    /** Both renewals are applied together after the Raft log stalled, and their responses arrive on two threads. */
     @Test
     void a_late_answer_to_a_usual_renewal_takes_nothing_from_the_long_deadline() {
         adopt(boot.now().plusSeconds(4));

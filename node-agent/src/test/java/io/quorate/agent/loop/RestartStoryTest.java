@@ -19,7 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** An operator has a server restarted, or its configuration read again. */
+/** Tests an operator's requests to restart a server or reload its configuration. */
 class RestartStoryTest {
     private static final Duration SOON = Duration.ofSeconds(4);
 
@@ -63,7 +63,7 @@ class RestartStoryTest {
         assertThat(cluster.a().server().serves()).as(cluster.toString()).isTrue();
         assertThat(cluster.epoch()).isEqualTo(new Epoch(1));
         assertThat(cluster.a().server().promotions()).hasSize(2);
-        cluster.passUntil(SOON, "all is well again", cluster::isHealthy);
+        cluster.passUntil(SOON, "the cluster is healthy again", cluster::isHealthy);
     }
 
     @Test
@@ -99,7 +99,7 @@ class RestartStoryTest {
 
         var answer = cluster.a().order(ServerRequest.RESTART);
 
-        cluster.passUntil(SOON, "it is told", answer::isDone);
+        cluster.passUntil(SOON, "the failure is reported", answer::isDone);
         assertThat(failure(answer)).startsWith("it was stopped, and has not come back: starting");
         cluster.passUntil(LoopCluster.LEASE, "another serves", () -> cluster.isServedIn(2));
     }
@@ -110,9 +110,9 @@ class RestartStoryTest {
 
         var answer = cluster.b().order(ServerRequest.RESTART);
 
-        cluster.passUntil(SOON, "it is told", answer::isDone);
+        cluster.passUntil(SOON, "the failure is reported", answer::isDone);
         assertThat(failure(answer)).startsWith("it was stopped, and has not come back: starting");
-        cluster.passUntil(SOON, "all is well again", cluster::isHealthy);
+        cluster.passUntil(SOON, "the cluster is healthy again", cluster::isHealthy);
         assertThat(cluster.b().server().ends()).hasSize(1);
     }
 
@@ -125,7 +125,7 @@ class RestartStoryTest {
         cluster.passUntil(SOON, "node-b clones", () -> isDone(answer));
         cluster.passUntil(
                 SOON,
-                "node-b streams in another life, and counts",
+                "node-b streams with a new incarnation, and is synchronous",
                 () -> cluster.isHealthy()
                         && !cluster.b().status().incarnation().equals(before)
                         && isCounted(cluster.b().id()));
@@ -149,7 +149,7 @@ class RestartStoryTest {
         var answer = cluster.b().order(ServerRequest.REINIT);
 
         cluster.passUntil(SOON, "node-b clones", () -> isDone(answer));
-        cluster.passUntil(SOON, "all is well again", cluster::isHealthy);
+        cluster.passUntil(SOON, "the cluster is healthy again", cluster::isHealthy);
     }
 
     @Test
@@ -162,7 +162,7 @@ class RestartStoryTest {
 
         cluster.passUntil(SOON, "node-b has begun another clone", () -> isDone(second));
         clone.open();
-        cluster.passUntil(SOON, "all is well again", cluster::isHealthy);
+        cluster.passUntil(SOON, "the cluster is healthy again", cluster::isHealthy);
     }
 
     @Test
@@ -188,7 +188,7 @@ class RestartStoryTest {
         var restart = cluster.b().order(ServerRequest.RESTART);
         cluster.settle();
         var second = cluster.b().order(ServerRequest.RELOAD);
-        cluster.passUntil(Duration.ofSeconds(11), "node-b gives it up", restart::isDone);
+        cluster.passUntil(Duration.ofSeconds(11), "node-b abandons the restart", restart::isDone);
 
         assertThat(cluster.a().server().reloads()).isEqualTo(1);
         assertThat(failure(restart)).isEqualTo("it has not come to it within 10 s");

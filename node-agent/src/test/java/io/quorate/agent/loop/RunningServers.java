@@ -24,7 +24,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Makes by hand what agents have made of a cluster before they are all started again: one primary in epoch 1, and standbys. */
+/**
+ * Builds directly the state that agents leave behind before they are all restarted: one primary in epoch 1, and its
+ * standbys.
+ */
 final class RunningServers {
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final Epoch EPOCH = new Epoch(1);
@@ -55,7 +58,7 @@ final class RunningServers {
                         node.id(), EPOCH, promoted.timeline(), promoted.parentTimeline(), promoted.forkLsn()));
     }
 
-    /** The primary's epoch is established with one acknowledgement of these, and serves clients. */
+    /** Establishes the primary's epoch with one acknowledgement from these standbys, and makes it accept clients. */
     void establish(LoopNode primary, LoopNode... standbys) {
         Map<NodeId, Incarnation> lives = new TreeMap<>();
         for (LoopNode standby : standbys) {

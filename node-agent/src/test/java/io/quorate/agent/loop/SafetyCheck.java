@@ -22,9 +22,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Watches over the promises at every event of the fakes, and knows more than any agent: the newest state of the log, and until when
- * each node may write by the renewals that it sent and knows to be applied. It counts on its own, not with the agent's clock.
- * Guarded by the {@link FakeServers}.
+ * Checks the safety guarantees at every event of the fakes. It knows more than any agent: the newest state of the Raft
+ * log, and until when each node may write according to the renewals that it sent and knows to be applied. It computes
+ * deadlines independently of the agent's clock. Guarded by the lock of {@link FakeServers}.
  */
 final class SafetyCheck implements ServerEvents {
     private final FakeServers world;
@@ -36,7 +36,11 @@ final class SafetyCheck implements ServerEvents {
     private final Map<NodeId, Shortening> shortenings = new HashMap<>();
     private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
 
-    /** @param newest the state that the log's entries come to, whoever has applied them */
+    /**
+     * Creates the check.
+     *
+     * @param newest the state after all entries of the Raft log, whether or not any node has applied them
+     */
     SafetyCheck(FakeServers world, VirtualTime time, Supplier<ClusterState> newest) {
         this.world = world;
         this.time = time;
@@ -53,7 +57,10 @@ final class SafetyCheck implements ServerEvents {
         return List.copyOf(violations);
     }
 
-    /** A renewal counts from here, at the latest; what was sent before a release counts no more. */
+    /**
+     * Records a proposal. A renewal counts from this moment at the latest, and renewals sent before a release no longer
+     * count.
+     */
     Attempt proposed(NodeId node, ClusterCommand command) {
         synchronized (world) {
             if (command instanceof ReleaseLease release) {
@@ -77,7 +84,10 @@ final class SafetyCheck implements ServerEvents {
         return newest.get().lease().map(Lease::duration).orElse(ClusterSettings.DEFAULT.leaseDuration());
     }
 
-    /** By a shorter renewal the lease may end sooner than by the one before it, and what that had earned counts no more. */
+    /**
+     * Limits a node's deadline. A shorter renewal may end the lease sooner than the previous one, whose deadline then
+     * no longer counts.
+     */
     private void bind(NodeId node, Duration latest) {
         FakeGuard guard = guards.get(node);
         require(
@@ -114,7 +124,9 @@ final class SafetyCheck implements ServerEvents {
         return sentAt.plus(duration).minus(ClusterSettings.DEFAULT.leaseMargin());
     }
 
-    /** After whatever may have changed: who can write is the holder, and has a guard that will end it. */
+    /**
+     * Checks after any change that a writable server belongs to the lease holder, and has a guard that will kill it.
+     */
     void look() {
         synchronized (world) {
             List<FakePostgresServer> writable =
@@ -128,7 +140,10 @@ final class SafetyCheck implements ServerEvents {
         }
     }
 
-    /** What a client was told of, by whichever server, is there for all that come after; not so with async. */
+    /**
+     * Checks that the server has every commit that any server has acknowledged. This does not apply to async
+     * durability.
+     */
     private void requireEveryAcknowledgedCommit(FakePostgresServer server) {
         if (newest.get().settings().durability() == Durability.ASYNC) {
             return;
@@ -150,7 +165,7 @@ final class SafetyCheck implements ServerEvents {
     public void promotionCalled(NodeId node, long postmaster, Duration asked) {
         synchronized (world) {
             if (!isRunning(node, postmaster)) {
-                // It was ended after the lease had been asked for: such a call reaches nobody.
+                // The server was killed after the lease check, so the call has no effect.
                 return;
             }
             require(isHolder(node), node + " promotes and does not hold the lease");
@@ -175,14 +190,17 @@ final class SafetyCheck implements ServerEvents {
         require(mayWrite(node, time.now()), node + " admits clients without a lease that it has earned");
     }
 
-    /** A guard was armed: with what a renewal has earned, or, once for each resume, with what its renewal is about to earn. */
+    /**
+     * Checks that a guard was armed with a deadline that a renewal has earned or, once per resume, that its renewal is
+     * about to earn.
+     */
     void armed(NodeId node, Duration deadline) {
         boolean isEarned = tenure(node)
                 .until()
                 .filter(until -> deadline.compareTo(until) <= 0)
                 .isPresent();
         if (!isEarned && isFirstOfResume(node) && deadline.compareTo(deadlineOf(time.now(), recordedDuration())) <= 0) {
-            // Nobody can take the lease away before a renewal like it is applied, and then it is worth as much.
+            // The lease cannot expire before such a renewal is applied, and that renewal then earns the same deadline.
             tenures.put(node, tenure(node).extendedTo(deadline, newest.get().lastEpoch()));
             return;
         }
@@ -205,7 +223,7 @@ final class SafetyCheck implements ServerEvents {
         return newest.get().lease().filter(lease -> lease.holder().equals(node)).isPresent();
     }
 
-    /** Nobody can take the lease away, or it has been earned until later than this moment. */
+    /** Returns true if the lease cannot expire, or has been earned beyond this moment. */
     private boolean mayWrite(NodeId node, Duration moment) {
         boolean isEarned = tenure(node)
                 .until()
@@ -235,16 +253,19 @@ final class SafetyCheck implements ServerEvents {
     }
 
     /**
-     * A proposal on its way.
+     * A proposal in flight.
      *
-     * @param recorded how long the lease lasted when it was sent
+     * @param recorded the duration of the lease when the proposal was sent
      */
     record Attempt(NodeId node, ClusterCommand command, Duration at, Duration recorded, Tenure tenure) {}
 
-    /** Several renewals may be sent before one is applied, which is the last that makes the lease shorter. */
+    /**
+     * Identifies one shortening of the lease. Several renewals may be sent before one is applied, and that one is the
+     * last to shorten it.
+     */
     private record Shortening(Epoch epoch, long renewalsSeen) {}
 
-    /** A stretch of holding a lease, until a release is sent. */
+    /** One period of holding a lease, which ends when a release is sent. */
     private static final class Tenure {
         private final Object identity;
         private final Optional<Duration> until;
@@ -277,7 +298,7 @@ final class SafetyCheck implements ServerEvents {
             return new Tenure(new Object(), bound, epoch);
         }
 
-        /** Never backwards. */
+        /** Extends the deadline. It never moves backwards. */
         Tenure extendedTo(Duration deadline, Epoch in) {
             boolean isLater =
                     until.filter(known -> known.compareTo(deadline) >= 0).isEmpty();

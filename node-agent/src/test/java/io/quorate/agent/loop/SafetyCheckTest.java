@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The check finds what the agents must never do. */
+/** Tests that the safety check detects what the agents must never do. */
 class SafetyCheckTest {
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final NodeId A = ClusterStates.NODE_A;

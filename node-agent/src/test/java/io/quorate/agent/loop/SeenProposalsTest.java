@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** node-b proposes to the leader node-c, whose answer may be ahead of node-b's own log. */
+/** In these tests node-b proposes to the leader node-c, whose response may be ahead of node-b's own Raft log. */
 class SeenProposalsTest {
     private static final NodeId SELF = ClusterStates.NODE_B;
     private static final NodeId LEADER = ClusterStates.NODE_C;

@@ -3,9 +3,12 @@ package io.quorate.agent.loop;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 
-/** What a fake server tells whoever watches over the promises. Called with the lock of {@link FakeServers} held, but for the first. */
+/**
+ * Receives the events of a fake server for the safety check. All methods except the first are called with the lock of
+ * {@link FakeServers} held.
+ */
 interface ServerEvents {
-    /** Nobody watches. */
+    /** Ignores all events. */
     ServerEvents NONE = new ServerEvents() {
         @Override
         public Duration promotionPrepared(NodeId node) {
@@ -22,14 +25,14 @@ interface ServerEvents {
         public void clientsAdmitted(NodeId node) {}
     };
 
-    /** The lease is about to be asked for; returns the time. */
+    /** Called just before the lease is checked for a promotion. Returns the current time. */
     Duration promotionPrepared(NodeId node);
 
-    /** This PostgreSQL is asked to promote: the lease was said to be safe at a moment not before {@code asked}. */
+    /** Called when the server is asked to promote. The lease was reported safe at a moment not before {@code asked}. */
     void promotionCalled(NodeId node, long postmaster, Duration asked);
 
     void becameWritable(NodeId node);
 
-    /** Into a primary. */
+    /** Called when a primary starts to accept clients. */
     void clientsAdmitted(NodeId node);
 }

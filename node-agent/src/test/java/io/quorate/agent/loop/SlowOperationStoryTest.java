@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Operations on a large server, which take longer than the limits on the time without progress. */
+/** Tests operations on a large server, which take longer than the limits on the time without progress. */
 class SlowOperationStoryTest {
     private static final Duration SOON = Duration.ofSeconds(4);
 
@@ -76,7 +76,7 @@ class SlowOperationStoryTest {
         assertThat(cluster.a().server().ends()).as(cluster.toString()).isEmpty();
     }
 
-    /** The target replays everything that it had before, and is 32 MB behind again at once. */
+    /** Lets the target replay everything that it had, and immediately puts it 32 MB behind again. */
     private void fallBehind() {
         cluster.b().server().delayReplay(true);
         cluster.a().server().write(32 << 20);

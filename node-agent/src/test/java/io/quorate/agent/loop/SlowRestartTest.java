@@ -25,7 +25,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A log that answers slowly, and in order: what the usual renewals can live with must not end the server after a restart. */
+/**
+ * Uses a Raft log that responds slowly but in order. A latency that normal renewals tolerate must not get the server
+ * killed after an agent restart.
+ */
 public class SlowRestartTest {
     private static final ClusterSettings SETTINGS = ClusterSettings.DEFAULT;
     private static final Duration TICK = Duration.ofMillis(100);
@@ -78,7 +81,7 @@ public class SlowRestartTest {
         run(Duration.ofSeconds(20));
     }
 
-    /** The agent waits for 1 s. A renewal may be under way when it is told to end. */
+    /** The agent waits for 1s. A renewal may be in flight when it is asked to stop. */
     @ParameterizedTest
     @ValueSource(ints = {100, 400, 600, 800})
     void a_holder_that_leaves_is_given_the_long_lease(int millis) {
@@ -96,7 +99,10 @@ public class SlowRestartTest {
                 .isCompleted();
     }
 
-    /** What it sent is applied in any case, and the others wait for so long. Nobody else can tell the guard. */
+    /**
+     * The renewal that was sent is applied in any case, and the other nodes wait for its duration. Only this agent can
+     * update the guard.
+     */
     @ParameterizedTest
     @ValueSource(ints = {1200, 2500})
     void the_long_lease_comes_before_the_server_has_to_be_ended(int millis) {
@@ -138,7 +144,7 @@ public class SlowRestartTest {
                 renewals.send(state, Optional.empty());
             }
             assertThat(clock.isSafe())
-                    .as("the server is not ended, at " + boot.now() + ", deadline " + clock.deadline())
+                    .as("the server is not killed, at " + boot.now() + ", deadline " + clock.deadline())
                     .isTrue();
             boot.advance(TICK);
         }

@@ -10,21 +10,21 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * An agent stands still at a boundary between two steps until its lease has long been over, and goes on as if nothing had happened: at
- * every boundary of every plan. {@link SafetyCheck} watches at every event, also over the commits that were acknowledged.
+ * Stalls an agent at a boundary between two steps until long after its lease has expired, and then resumes it. This is
+ * done at every boundary of every plan. {@link SafetyCheck} checks every event, including the acknowledged commits.
  */
 record Standstill(StepPlan plan, Standstill.Of stop) {
-    /** Past the lease, and long enough for another node to take over. */
+    /** The length of the stall, which exceeds the lease and allows another node to take over. */
     private static final Duration STANDSTILL = LoopCluster.LEASE.plusSeconds(4);
 
     private static final int TRIES = 2;
     private static final Duration AFTERWARDS = Duration.ofSeconds(1);
 
-    /** What stands still. */
+    /** The part of the agent that is stalled. */
     enum Of {
-        /** The whole process: what is left is its guard. */
+        /** The whole process is stalled, and only its guard keeps running. */
         AGENT,
-        /** One thread, while the agent's network is cut: its other threads go on without it. */
+        /** One thread is stalled while the agent is partitioned. Its other threads keep running. */
         THREAD
     }
 
@@ -33,7 +33,11 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
         on("after");
     }
 
-    /** @param side of each step, {@code before} or {@code after}: half of all boundaries */
+    /**
+     * Stalls at half of all boundaries.
+     *
+     * @param side the side of each step, {@code before} or {@code after}
+     */
     void on(String side) {
         List<Boundary> boundaries = plan.boundaries().stream()
                 .filter(boundary -> boundary.step().startsWith(side))
@@ -51,7 +55,7 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
         }
     }
 
-    /** Some steps are needed or not, as threads are quick or slow. */
+    /** Retries a boundary, because whether some steps run depends on thread timing. */
     private boolean isSafeSoonerOrLaterAt(Boundary boundary) {
         boolean isReached = false;
         for (int i = 0; i < TRIES && !isReached; i++) {
@@ -60,7 +64,7 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
         return isReached;
     }
 
-    /** False when it did not come to that boundary. */
+    /** Runs one stall. Returns false if the boundary was not reached. */
     private boolean isSafeAt(Boundary boundary) {
         try (LoopCluster cluster = LoopCluster.healthy()) {
             StepPlan.Stage stage = new StepPlan.Stage(cluster);
@@ -85,7 +89,7 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
         }
     }
 
-    /** On the thread of the agent that has come to the boundary. */
+    /** Stalls the agent. Runs on the agent thread that has reached the boundary. */
     private void stand(LoopNode node, AtomicBoolean isReached) {
         boolean isLoop = Thread.currentThread().getName().equals("agent-loop");
         Freeze one = isLoop ? node.hang() : node.standstill();
@@ -100,13 +104,13 @@ record Standstill(StepPlan plan, Standstill.Of stop) {
             cluster.isolate(node);
         }
         cluster.pass(STANDSTILL);
-        // In a pause, and until it has been ended by a renewal, the lease cannot be taken away.
+        // The lease cannot expire during a pause, or until a renewal has ended the pause.
         if (cluster.state().pause().kind() == PauseState.Kind.RUNNING) {
             assertThat(node.server().isWritable()).as(cluster.toString()).isFalse();
         }
         if (stop == Of.THREAD) {
             cluster.heal();
-            // The other threads learn first what has happened meanwhile.
+            // Let the other threads learn first what has happened in the meantime.
             cluster.pass(AFTERWARDS);
             node.hang().end();
             node.standstill().end();

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An agent, or one thread of it, stands still before and after every step. See {@link Standstill}. */
+/** Stalls an agent, or one of its threads, before and after every step. See {@link Standstill}. */
 @Tag("slow")
 class StandstillEverywhereTest {
     @ParameterizedTest

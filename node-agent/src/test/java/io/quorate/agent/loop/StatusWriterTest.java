@@ -103,7 +103,7 @@ class StatusWriterTest {
         assertThat(primary.state()).isEqualTo(NodeState.RUNNING);
         assertThat(primary.admitsClients()).contains(false);
         assertThat(primary.timeline()).contains(RESERVED);
-        assertThat(primary.lsn()).as("where its WAL ends is not known").isEmpty();
+        assertThat(primary.lsn()).as("the end of its WAL is unknown").isEmpty();
 
         NodeStatus standby = status(ServerProcess.REFUSING);
         assertThat(standby.role()).isEqualTo(NodeRole.UNKNOWN);

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** Where a test holds a fake server, breaks it, or cuts it off. */
+/** A fake server that a test can block, fail or disconnect. */
 public abstract class SteeredServer extends CountedServer {
     final Freeze freeze = new Freeze();
     final FakeSteps steps;
@@ -56,32 +56,32 @@ public abstract class SteeredServer extends CountedServer {
         return fails ? ActionResult.failed("checkpoint: cancelled") : checkpoint(deadline);
     }
 
-    /** The next call that comes to this step waits there. */
+    /** Blocks the next call that reaches this step. */
     final Gate holdAt(Step step) {
         return steps.holdAt(step);
     }
 
-    /** The next call that comes to this step fails. */
+    /** Fails the next call that reaches this step. */
     final void failAt(Step step) {
         steps.failAt(step);
     }
 
-    /** Where its calls are held, and let fail more than once. */
+    /** Returns the control for blocking calls, and for failing them repeatedly. */
     final FakeSteps steps() {
         return steps;
     }
 
-    /** Stops every call of the agent. */
+    /** Returns the control that blocks every call of the agent. */
     final Freeze freeze() {
         return freeze;
     }
 
-    /** What this server does not go on with until it is ended, or goes on. */
+    /** Returns the control that makes this server hang until it is killed or resumed. */
     final FakeHang hang() {
         return hang;
     }
 
-    /** What it sends to its standbys as a primary. */
+    /** Returns the control for what this server sends to its standbys as a primary. */
     final FakeSenders senders() {
         return senders;
     }

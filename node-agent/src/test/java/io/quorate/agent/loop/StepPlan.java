@@ -12,13 +12,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** What an agent does in several steps, and can be stopped in. Each begins in a healthy cluster, whose primary is node-a. */
+/**
+ * The multi-step procedures of an agent, during which a test can stop it. Each starts in a healthy cluster whose
+ * primary is node-a.
+ */
 enum StepPlan {
-    /** Guard and clock get the deadline of a renewal. */
+    /** The guard and the clock receive the deadline of a renewal. */
     RENEWAL("RenewLease arm") {
         @Override
         void begin(Stage stage) {
-            // Comes by itself.
+            // Renewals happen without a trigger.
         }
     },
     PAUSING("markPaused") {
@@ -39,7 +42,7 @@ enum StepPlan {
             stage.cluster.propose(new ResumeCluster("a test"));
         }
     },
-    /** The promises of a standby, its promotion, and its first sync set. */
+    /** A standby promises, is promoted, and records its first synchronous set. */
     FAILOVER("cutReceiver RenewLease arm ReserveTimeline promote ReportPromoted EstablishEpoch admitClients") {
         @Override
         void begin(Stage stage) {
@@ -51,7 +54,7 @@ enum StepPlan {
             return cluster.b();
         }
     },
-    /** A promotion under the lease that is held. */
+    /** A promotion under the lease that the node already holds. */
     RESTART_IN_PLACE("startFenced ReserveTimeline promote ReportPromoted admitClients") {
         @Override
         void prepare(Stage stage) {
@@ -123,12 +126,12 @@ enum StepPlan {
             return cluster.b();
         }
     },
-    /** What node-a has written and nobody else has is discarded. */
+    /** The WAL that only node-a has is discarded. */
     REJOIN("markNoLease startFenced follow") {
         @Override
         void prepare(Stage stage) {
             stage.cluster.a().server().freeze().begin();
-            stage.cluster.passUntil(Stage.LIMIT, "another serves", () -> stage.cluster.isServedIn(2));
+            stage.cluster.passUntil(Stage.LIMIT, "another node serves", () -> stage.cluster.isServedIn(2));
         }
 
         @Override
@@ -137,18 +140,22 @@ enum StepPlan {
         }
     };
 
-    /** Steps that go on all the time; only where a lease begins are they part of another plan. */
+    /** The steps that occur all the time. They are part of another plan only where a lease begins. */
     private static final List<String> ROUTINE = List.of("RenewLease", "arm", "keepSlots");
 
-    /** How often one step is looked at in one run, in a long run twice: what comes later is more of the same. */
+    /** How many occurrences of a step are tested: one, or two in a long run. Later occurrences add nothing new. */
     private static final int TIMES = Integer.getInteger("endurance.rounds", 1) > 1 ? 2 : 1;
 
-    /** How long the longest of them takes, when nothing stops it. */
+    /** How long the longest plan takes if it is not stopped. */
     static final Duration LENGTH = Duration.ofSeconds(8);
 
     private final String steps;
 
-    /** @param steps those that make it what it is, with blanks between them */
+    /**
+     * Creates a plan.
+     *
+     * @param steps the characteristic steps of the plan, separated by spaces
+     */
     StepPlan(String steps) {
         this.steps = steps;
     }
@@ -161,12 +168,12 @@ enum StepPlan {
 
     abstract void begin(Stage stage);
 
-    /** Whose agent is stopped. */
+    /** Returns the node whose agent is stopped. */
     LoopNode subject(LoopCluster cluster) {
         return cluster.a();
     }
 
-    /** What its agent passes when nothing stops it. */
+    /** Returns the step boundaries that the agent passes if it is not stopped. */
     List<Boundary> boundaries() {
         try (LoopCluster cluster = LoopCluster.healthy()) {
             Stage stage = new Stage(cluster);
@@ -184,7 +191,7 @@ enum StepPlan {
         }
     }
 
-    /** A cluster with what is broken in it. */
+    /** A cluster together with its injected faults. */
     static final class Stage {
         static final Duration LIMIT = Duration.ofSeconds(90);
 
@@ -206,14 +213,14 @@ enum StepPlan {
         private void awaitRecorded(int standbys) {
             cluster.passUntil(
                     LIMIT,
-                    standbys + " standbys count",
+                    standbys + " synchronous standbys are recorded",
                     () -> cluster.state()
                             .established()
                             .filter(sync -> sync.members().size() == standbys)
                             .isPresent());
         }
 
-        /** Whoever serves is written to; what it acknowledges must never be missed again. */
+        /** Writes to the serving primary, if there is one. An acknowledged write must never be lost. */
         void write() {
             List.of(cluster.a(), cluster.b(), cluster.c()).stream()
                     .map(LoopNode::server)
@@ -223,7 +230,7 @@ enum StepPlan {
             cluster.settle();
         }
 
-        /** Lets time pass until it holds; false when this time has passed first. */
+        /** Advances time until the condition holds, and returns false if the limit is reached first. */
         boolean isWithin(Duration limit, BooleanSupplier condition) {
             Duration until = cluster.now().plus(limit);
             cluster.settle();
@@ -233,13 +240,13 @@ enum StepPlan {
             return condition.getAsBoolean();
         }
 
-        /** Nothing is broken any more, and in the end one serves and the others stream. */
+        /** Heals all faults, and waits until one node serves and the others stream. */
         void mend() {
             bringBack();
             if (cluster.state().pause().kind() == PauseState.Kind.PAUSED) {
                 cluster.propose(new ResumeCluster("a test"));
             }
-            cluster.passUntil(LIMIT, "one serves and two stream", this::isWhole);
+            cluster.passUntil(LIMIT, "one node serves and two stream", this::isWhole);
         }
 
         private boolean isWhole() {

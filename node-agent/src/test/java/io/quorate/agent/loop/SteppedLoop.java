@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** An {@link AgentLoop} that has no threads of its own, and takes a turn when it is told to. */
+/** An {@link AgentLoop} without threads, which runs one iteration per call. */
 public final class SteppedLoop {
     private final AgentLoop loop;
     private Optional<Long> postmaster = Optional.empty();
@@ -17,12 +17,12 @@ public final class SteppedLoop {
         loop.begin();
     }
 
-    /** False when the loop has ended. */
+    /** Runs one iteration, and returns false if the loop has terminated. */
     public boolean step() {
         return loop.step();
     }
 
-    /** As before the agent is restarted: completes when the lease is kept for longer. */
+    /** Prepares for an agent restart. The future completes when the lease has been extended. */
     public CompletableFuture<Void> leave() {
         return loop.leave();
     }
@@ -31,7 +31,7 @@ public final class SteppedLoop {
         return loop.watch().isDue(sinceLast, postmaster);
     }
 
-    /** Looks at the server now. What is returned tells the loop. */
+    /** Polls the server now, and returns a task that delivers the observation to the loop. */
     public Runnable look() {
         ServerWatch.Taken look = loop.watch().take();
         postmaster = look.seen().postmaster();

@@ -13,11 +13,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Somebody has a whole node stopped. */
+/** Tests the scenarios in which an operator stops a whole node. */
 class StopStoryTest {
     private static final Duration SOON = Duration.ofSeconds(4);
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    /** In which any agent would have started its server again. */
+    /** A period within which any agent would have restarted its server. */
     private static final Duration A_WHILE = LoopCluster.LEASE.multipliedBy(2);
 
     private final LoopCluster cluster = LoopCluster.healthy();
@@ -78,7 +78,7 @@ class StopStoryTest {
 
         cluster.passUntil(A_WHILE, "node-a has stopped", answer::isDone);
         assertThat(news.get(0)).startsWith("not handed over to node-b: node-b did not confirm");
-        cluster.passUntil(SOON, "another serves", () -> cluster.isServedIn(2));
+        cluster.passUntil(SOON, "another node serves", () -> cluster.isServedIn(2));
         assertThat(cluster.b().server().shows(waiting)).isFalse();
     }
 
@@ -124,8 +124,8 @@ class StopStoryTest {
 
         cluster.passUntil(SOON, "node-a has stopped", stopped::isDone);
         assertThat(news.get(0)).startsWith("not handed over to node-b: ").contains("SHUT_DOWN was made to fail");
-        assertThat(cluster.state().lease()).as("nobody has given it back").isPresent();
-        cluster.passUntil(A_WHILE, "another serves", () -> cluster.isServedIn(2));
+        assertThat(cluster.state().lease()).as("the lease has not been released").isPresent();
+        cluster.passUntil(A_WHILE, "another node serves", () -> cluster.isServedIn(2));
         assertThat(cluster.a().server().promotions()).hasSize(1);
     }
 
@@ -141,7 +141,7 @@ class StopStoryTest {
                 () -> !cluster.a().server().isRunning());
         assertThat(cluster.a().server().ends()).containsExactly("a fast stop");
         cluster.passUntil(A_WHILE, "node-a has stopped", stopped::isDone);
-        cluster.passUntil(A_WHILE, "another serves", () -> cluster.isServedIn(2));
+        cluster.passUntil(A_WHILE, "another node serves", () -> cluster.isServedIn(2));
     }
 
     @Test
@@ -167,7 +167,7 @@ class StopStoryTest {
         CompletableFuture<Void> stopped = cluster.a().stop(LIMIT, news);
 
         cluster.passUntil(SOON, "node-a has stopped", stopped::isDone);
-        cluster.passUntil(A_WHILE, "another serves", () -> cluster.isServedIn(2));
+        cluster.passUntil(A_WHILE, "another node serves", () -> cluster.isServedIn(2));
         assertThat(cluster.a().server().isRunning()).as(cluster.toString()).isFalse();
     }
 
@@ -183,9 +183,9 @@ class StopStoryTest {
         promotion.open();
 
         cluster.passUntil(SOON, "node-b has stopped", stopped::isDone);
-        // Nobody may have followed it yet: then whoever was primary before is needed as well.
+        // No standby may have followed it yet, in which case the previous primary is needed too.
         restart.open();
-        cluster.passUntil(A_WHILE, "another serves", () -> cluster.isServedIn(3));
+        cluster.passUntil(A_WHILE, "another node serves", () -> cluster.isServedIn(3));
         assertThat(cluster.b().server().isRunning()).isFalse();
     }
 

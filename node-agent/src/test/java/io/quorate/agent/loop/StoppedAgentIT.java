@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What {@link StandstillEverywhereTest} does at every boundary, with real servers and real guards at some, which {@code -Dseed=} draws: an
- * agent freezes between two steps until its lease is over, and then goes on. Four boundaries, or twelve in the long runs.
+ * Runs the checks of {@link StandstillEverywhereTest} with real servers and guards, at step boundaries that
+ * {@code -Dseed=} selects. An agent freezes between two steps until its lease has expired, and then resumes. It tests
+ * four boundaries, or twelve in long runs.
  */
 @Tag("endurance")
 @Tag("slow")
@@ -80,7 +81,7 @@ class StoppedAgentIT {
                 subject.freeze().hold();
             });
             begin(place.plan(), primary, standby);
-            cluster.await("it comes to the boundary", stoppedAt::isDone);
+            cluster.await("the agent reaches the boundary", stoppedAt::isDone);
             Duration end = endOfLease(subject, stoppedAt.join());
             cluster.await("the lease is over", () -> clock.now().compareTo(end) > 0);
             cluster.await("its server is fenced", subject::isFenced);
@@ -106,7 +107,10 @@ class StoppedAgentIT {
                 .orElse("no write before");
     }
 
-    /** By what the guards were told, and by what no renewal that was sent before can have earned. */
+    /**
+     * Returns the end of the lease, based on the guards' deadline and on the latest deadline that any earlier renewal
+     * could have given.
+     */
     private static Duration endOfLease(RealNode subject, Duration stoppedAt) {
         Duration latest = stoppedAt.plus(ClusterSettings.DEFAULT.leaseDuration());
         return subject.armedUntil()
@@ -126,7 +130,7 @@ class StoppedAgentIT {
         switch (plan) {
             case RESTART_IN_PLACE -> primary.kill();
             case FAILOVER -> {
-                // As a host that is lost: its agent does not start the server again.
+                // Simulate a lost host, whose agent does not restart the server.
                 primary.freeze().begin();
                 primary.kill();
             }
@@ -136,12 +140,12 @@ class StoppedAgentIT {
             }
             case BACK_FROM_ALONE -> standby.freeze().end();
             default -> {
-                // Comes by itself.
+                // Renewals happen without a trigger.
             }
         }
     }
 
-    /** No write was accepted in an epoch when one of a later epoch had been. */
+    /** Asserts that no write was accepted in an epoch after a write of a later epoch. */
     private static void requireOrder(WriteSampler own, WriteSampler other) {
         List<Write> all = Stream.of(own, other)
                 .flatMap(sampler -> sampler.accepted().stream())
@@ -151,6 +155,6 @@ class StoppedAgentIT {
                         .anyMatch(later ->
                                 later.epoch() > write.epoch() && later.done().compareTo(write.begun()) < 0))
                 .toList();
-        assertThat(overtaken).as("accepted after a later epoch had begun to").isEmpty();
+        assertThat(overtaken).as("accepted after a later epoch had accepted a write").isEmpty();
     }
 }

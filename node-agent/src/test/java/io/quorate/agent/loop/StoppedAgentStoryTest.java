@@ -4,7 +4,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The whole agent stands still: what is left is its guard. The other half is part of {@link StandstillEverywhereTest}. */
+/**
+ * Tests a stall of the whole agent, which leaves only its guard. {@link StandstillEverywhereTest} covers the other half
+ * of the boundaries.
+ */
 @Tag("slow")
 class StoppedAgentStoryTest {
     @ParameterizedTest

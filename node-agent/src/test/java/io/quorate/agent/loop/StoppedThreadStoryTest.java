@@ -4,7 +4,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** One thread of an agent stands still, and the others go on without it. The other half is part of {@link StandstillEverywhereTest}. */
+/**
+ * Tests a stall of one agent thread while the others continue. {@link StandstillEverywhereTest} covers the other half
+ * of the boundaries.
+ */
 @Tag("endurance")
 @Tag("slow")
 class StoppedThreadStoryTest {

@@ -37,7 +37,10 @@ class SynchronousStandbysTest {
     private final AtomicLong now = new AtomicLong();
     private final SynchronousStandbys coordinator = new SynchronousStandbys(ClusterStates.NODE_A, now::get);
 
-    /** node-a is alone in epoch 1, which is established, and no other node was ever heard of. */
+    /**
+     * Returns a state in which node-a has no synchronous standbys in the established epoch 1, and no other node has
+     * ever reported.
+     */
     private static ClusterState alone() {
         return ClusterStates.quorum(ClusterStates.healthy())
                 .change()
@@ -66,7 +69,7 @@ class SynchronousStandbysTest {
                 others));
     }
 
-    /** Both have confirmed this much, and speak of the data directory that they have now. */
+    /** Returns a replication state in which both standbys have flushed up to the given position. */
     private static Replication confirmed(SyncSet configured, Lsn flushed) {
         return new Replication(
                 Optional.of(configured),
@@ -196,7 +199,7 @@ class SynchronousStandbysTest {
         coordinator.settled();
         coordinator.applied(both, end, before);
 
-        // node-c alone has confirmed as much as the record asks for.
+        // The confirmation of node-c alone satisfies the record.
         assertThat(work(state, confirmed(both, end), false, before).mayAdmitClients())
                 .isTrue();
         assertThat(work(state, confirmed(both, end), false, after).mayAdmitClients())

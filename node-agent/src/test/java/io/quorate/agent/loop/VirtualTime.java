@@ -9,8 +9,9 @@ import java.util.PriorityQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The time of a whole cluster, which passes only when a test says so: boot time, monotonic time and the log's timers in one. All
- * nodes share it: their clocks run at one rate. Thread-safe.
+ * The virtual time of a whole cluster, which advances only when the test requests it. It serves as boot time, monotonic
+ * time and the timer of the Raft log. All nodes share it, so their clocks run at the same rate. This class is
+ * thread-safe.
  */
 public final class VirtualTime implements BootClock, InMemoryLogs.Timer {
     private final AtomicLong nanos = new AtomicLong(Duration.ofSeconds(1000).toNanos());
@@ -23,7 +24,7 @@ public final class VirtualTime implements BootClock, InMemoryLogs.Timer {
         return Duration.ofNanos(nanos.get());
     }
 
-    /** Monotonic time of the process. */
+    /** Returns the monotonic time in nanoseconds. */
     long nanoTime() {
         return nanos.get();
     }
@@ -34,9 +35,9 @@ public final class VirtualTime implements BootClock, InMemoryLogs.Timer {
     }
 
     /**
-     * What becomes due runs on the calling thread, each at its own time.
+     * Advances the time, and runs each task that becomes due on the calling thread, at its scheduled time.
      *
-     * @param moved runs whenever time has moved, before what became due
+     * @param moved runs whenever the time has advanced, before the tasks that became due
      */
     void advance(Duration by, Runnable moved) {
         long until = nanos.get() + by.toNanos();

@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * One agent's way to the log, its own and the leader's: what it proposes is told to the {@link SafetyCheck} first, its network may be
- * cut, and it waits while the agent is frozen.
+ * One agent's access to its own Raft log and the leader's. Every proposal is first reported to the {@link SafetyCheck}.
+ * The network can be partitioned, and calls block while the agent is frozen.
  */
 public final class WatchedLog implements ClusterLog {
     private static final String OPERATION_THREAD = "operation";
@@ -43,13 +43,13 @@ public final class WatchedLog implements ClusterLog {
         this.freeze = freeze;
     }
 
-    /** As the coordinator: at this node. */
+    /** Proposes on this node, as the coordinator does. */
     @Override
     public CompletableFuture<ProposalOutcome> propose(ClusterCommand command, Duration deadline) {
         return watched(command, () -> own.propose(command, deadline));
     }
 
-    /** As any node: to whoever leads. */
+    /** Returns a proposer that routes to the current leader, as any node does. */
     Proposals routed() {
         return (command, deadline) -> watched(command, () -> toLeader(command, deadline));
     }
@@ -58,7 +58,7 @@ public final class WatchedLog implements ClusterLog {
         return pending.get();
     }
 
-    /** An operation waits for an outcome. */
+    /** Returns true if an operation is waiting for the outcome of a proposal. */
     boolean holdsOperation() {
         return pendingOfOperation.get() > 0;
     }
@@ -126,7 +126,7 @@ public final class WatchedLog implements ClusterLog {
         own.close();
     }
 
-    /** Sends it. */
+    /** Sends one proposal. */
     @FunctionalInterface
     private interface Proposal {
         CompletableFuture<ProposalOutcome> send();

@@ -8,7 +8,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** Tries all the time to write into one server, whatever it is, each time in a new session that waits for no standby. */
+/**
+ * Continuously tries to write to one server, whatever its role. Each attempt uses a new session that waits for no
+ * standby.
+ */
 final class WriteSampler implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(50);
     private static final Duration END = Duration.ofSeconds(30);
@@ -25,9 +28,9 @@ final class WriteSampler implements AutoCloseable {
     /**
      * A write that was accepted.
      *
-     * @param epoch that the server said it was in
-     * @param begun boot time before it was asked
-     * @param done boot time when the answer was there
+     * @param epoch the epoch that the server reported
+     * @param begun the boot time before the write was sent
+     * @param done the boot time when the response arrived
      */
     record Write(long epoch, Duration begun, Duration done) {}
 
@@ -54,7 +57,7 @@ final class WriteSampler implements AutoCloseable {
                 long epoch = Long.parseLong(server.query(WRITE).get(0));
                 accepted.add(new Write(epoch, begun, clock.now()));
             } catch (AssertionError refused) {
-                // Down, or read-only: that is what is to be found out.
+                // The server is down or read-only, which is what the sampler is meant to detect.
             }
             LockSupport.parkNanos(PAUSE.toNanos());
         }

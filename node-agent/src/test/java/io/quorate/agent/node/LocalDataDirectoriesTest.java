@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the commands about a data directory do around the adapter. */
+/** Tests the checks that the data directory commands make before they call the PostgreSQL adapter. */
 class LocalDataDirectoriesTest {
     private static final String GROUP = "0a1b2c3d-0000-4000-8000-000000000000";
 
@@ -43,7 +43,7 @@ class LocalDataDirectoriesTest {
         config = ConfigFile.read(file, Map.of()).config();
     }
 
-    /** Also while it still waits for the other nodes, and has no log. */
+    /** This also applies while the agent is still waiting for the other nodes and has no Raft log. */
     @Test
     void data_are_neither_given_back_nor_taken_again_while_an_agent_runs() throws Exception {
         Process agent = AgentLockTest.start(directory.resolve("state"));
@@ -55,7 +55,7 @@ class LocalDataDirectoriesTest {
         }
     }
 
-    /** As Ratis holds its log. */
+    /** Locks the Raft log as Ratis does. */
     @Test
     void nor_while_one_of_the_first_release_does() throws Exception {
         Path lock = Files.createDirectories(directory.resolve("raft").resolve(GROUP))
@@ -67,7 +67,7 @@ class LocalDataDirectoriesTest {
         }
     }
 
-    /** The guards are there for it. */
+    /** The guards still watch that server. */
     @Test
     void nor_while_the_nodes_server_runs_in_a_directory_that_was_renamed() throws Exception {
         Path lease = Files.createDirectories(config.directories().lease());

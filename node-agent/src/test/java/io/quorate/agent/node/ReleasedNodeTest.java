@@ -18,7 +18,7 @@ class ReleasedNodeTest {
     @TempDir
     private Path root;
 
-    /** Debian has pg_ctl on nobody's path. */
+    /** On Debian, pg_ctl is not on the PATH. */
     @Test
     void the_owner_of_the_data_is_told_a_command_that_works_as_it_stands() throws Exception {
         Path file = Files.writeString(

@@ -14,7 +14,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** What nodes say and what the coordinator sees, for tests. */
+/** Builds node statuses and coordinator views for tests. */
 public final class Observations {
     public static final WalPosition POSITION = at(2, "0/3000000");
 
@@ -35,7 +35,7 @@ public final class Observations {
                 .build();
     }
 
-    /** A standby that streams from node-a. */
+    /** Returns the status of a standby that streams from node-a. */
     public static NodeStatus standby(NodeId node) {
         return status(
                 node,
@@ -46,7 +46,7 @@ public final class Observations {
                 Optional.empty());
     }
 
-    /** A standby that has stopped receiving after that epoch, at that position. */
+    /** Returns the status of a standby that has stopped receiving WAL after the given epoch, at the given position. */
     public static NodeStatus cut(NodeId node, Epoch after, WalPosition position) {
         return status(
                 node,
@@ -57,13 +57,13 @@ public final class Observations {
                 Optional.empty());
     }
 
-    /** A node without any data. */
+    /** Returns the status of a node without data. */
     public static NodeStatus empty(NodeId node) {
         return status(
                 node, NodeState.STOPPED, DataDirectory.EMPTY, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /** A node that says why it must not be chosen. */
+    /** Returns a copy of the status with a reason why the node is not electable. */
     public static NodeStatus refusing(NodeStatus status, String reason) {
         return status(
                 status.node(),
@@ -117,7 +117,7 @@ public final class Observations {
                 Remarks.NONE);
     }
 
-    /** The coordinator node-b, long in office, that has just heard all of these. */
+    /** Returns the view of the long-running coordinator node-b, which has just received these statuses. */
     public static CoordinatorView heard(ClusterState state, NodeStatus... statuses) {
         return heard(state, Duration.ofSeconds(1), statuses);
     }
@@ -152,7 +152,7 @@ public final class Observations {
                 false);
     }
 
-    /** The same, seen by a coordinator that has led for this long only. */
+    /** Returns a copy of the view for a coordinator that has been the leader only for the given time. */
     public static CoordinatorView leadingFor(CoordinatorView view, Duration leadingFor) {
         return new CoordinatorView(
                 view.self(),

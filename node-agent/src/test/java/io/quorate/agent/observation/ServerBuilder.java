@@ -6,7 +6,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
-/** One look at the server of node-a, in epoch 1, behind its fence; a test says what is otherwise. */
+/** Builds an observation of node-a's server. By default the server is fenced and in epoch 1. */
 public final class ServerBuilder {
     private static final long PID = 4711;
 

@@ -1,4 +1,4 @@
-/** Builders of observations for tests: each mentions only what differs from a healthy cluster of three. */
+/** Builders of observations for tests. A test specifies only what differs from a healthy three-node cluster. */
 @NullMarked
 package io.quorate.agent.observation;
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The processes of a real server that is busy committing. */
+/** Tests finding and killing the processes of a real server that is busy committing. */
 @Timeout(300)
 class DataDirectoryProcessesIT {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectoryProcessesIT.class);
@@ -48,7 +48,7 @@ class DataDirectoryProcessesIT {
         assertThat(processes.endAll(DEADLINE)).isTrue();
         LOG.atInfo()
                 .addKeyValue("millis", (System.nanoTime() - start) / 1_000_000)
-                .log("ended a busy server");
+                .log("killed a busy server");
 
         assertThat(processes.all()).isEmpty();
         assertThat(processes.postmaster()).isEmpty();
@@ -60,11 +60,11 @@ class DataDirectoryProcessesIT {
         long postmaster = processes.postmaster().orElseThrow();
 
         StandInServer.signal("-KILL", postmaster);
-        StandInServer.awaitTrue("postmaster ended", () -> !StandInServer.isLiving(postmaster));
+        StandInServer.awaitTrue("the postmaster has exited", () -> !StandInServer.isLiving(postmaster));
 
         assertThat(processes.all()).isNotEmpty();
-        // A session that was forked in that very moment still has the postmaster's arguments, until it has named
-        // itself.
+        // A backend that was forked at that moment still has the postmaster's arguments until it sets its process
+        // title.
         StandInServer.awaitTrue(
                 "no postmaster among " + processes.all(),
                 () -> processes.postmaster().isEmpty());

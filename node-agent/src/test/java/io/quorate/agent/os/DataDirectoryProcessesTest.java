@@ -72,10 +72,10 @@ class DataDirectoryProcessesTest {
         assertThat(own.postmaster()).isEmpty();
         assertThat(own.endAll(DEADLINE)).isTrue();
         assertThat(StandInServer.isLiving(postmaster)).isTrue();
-        assertThat(directory.resolve("postmaster")).as("told to the guards").doesNotExist();
+        assertThat(directory.resolve("postmaster")).as("the postmaster record for the guards").doesNotExist();
     }
 
-    /** Whatever has become of its files. */
+    /** A known server stays known regardless of what happens to its files. */
     @Test
     void a_server_that_was_one_of_them_stays_so_until_it_ends_and_the_next_one_there_is_none() {
         DataDirectoryProcesses own = remembering(directory, BOOT);
@@ -85,7 +85,7 @@ class DataDirectoryProcessesTest {
         assertThat(remembering(directory, BOOT).all()).as("for the next agent").containsExactly(before);
 
         StandInServer.signal("-KILL", before);
-        StandInServer.awaitTrue("its end", () -> !StandInServer.isLiving(before));
+        StandInServer.awaitTrue("the postmaster to exit", () -> !StandInServer.isLiving(before));
         long next = server.startPostmaster();
 
         assertThat(own.all()).isEmpty();

@@ -6,9 +6,9 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** A clock that a test moves. Starts at 1000 s after boot. Thread-safe. */
+/** A clock that the test advances. It starts at 1000 s after boot and is thread-safe. */
 public final class FakeBootClock implements BootClock {
-    /** Null: it does not answer. */
+    /** The current time, or null if reading the clock should fail. */
     private final AtomicReference<@Nullable Duration> now = new AtomicReference<>(Duration.ofSeconds(1000));
 
     @Override
@@ -20,7 +20,7 @@ public final class FakeBootClock implements BootClock {
         return value;
     }
 
-    /** Time passes, or the machine was suspended for as long. */
+    /** Advances the clock, which simulates either elapsed time or a suspension of the machine. */
     public void advance(Duration by) {
         if (by.isNegative()) {
             throw new IllegalArgumentException("advance by " + by + ": a boot clock never goes back");
@@ -32,7 +32,7 @@ public final class FakeBootClock implements BootClock {
         now.set(value);
     }
 
-    /** Every reading fails, until the clock is set again. */
+    /** Makes every reading fail until the clock is set again. */
     public void fail() {
         now.set(null);
     }

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** On a machine with German messages the system's errors reach Java in German. */
+/** Tests process handling in a German locale, in which operating system errors reach Java in German. */
 class ForeignLanguageTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -39,7 +39,7 @@ class ForeignLanguageTest {
         assertThat(run.output()).isEqualTo("[false, []]\n");
     }
 
-    /** Looks at a process after its end, and at all that there are. */
+    /** Checks a process after it has exited, and scans all processes. */
     static final class ProcessLooks {
         private ProcessLooks() {}
 

@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A real PostgreSQL as a person would make and start one, without the agent: initdb, postgres, psql. Runs as user postgres when the
- * tests run as root, which PostgreSQL refuses. Listens on a Unix socket only.
+ * A real PostgreSQL server that is created and started manually with initdb, postgres and psql, without the agent. If
+ * the tests run as root, it runs as user postgres, because PostgreSQL refuses to run as root. It listens only on a Unix
+ * socket.
  */
 public final class HandStartedServer implements AutoCloseable {
     private static final Duration LONGEST_COMMAND = Duration.ofMinutes(2);
@@ -30,7 +31,7 @@ public final class HandStartedServer implements AutoCloseable {
         this.binaries = binaries;
     }
 
-    /** The newest installed distribution; empty where there is none. */
+    /** Returns the binary directory of the newest installed PostgreSQL version, or empty if none is installed. */
     public static Optional<Path> installed() {
         Path root = Path.of("/usr/lib/postgresql");
         if (!Files.isDirectory(root)) {
@@ -45,7 +46,7 @@ public final class HandStartedServer implements AutoCloseable {
         }
     }
 
-    /** Makes a server below a directory that is made for it, and starts it. */
+    /** Creates a server in a new subdirectory of {@code parent} and starts it. */
     public static HandStartedServer start(Path parent) {
         try {
             Files.setPosixFilePermissions(parent, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -66,14 +67,15 @@ public final class HandStartedServer implements AutoCloseable {
     }
 
     /**
-     * As a person would start it; waits until it answers. Not by pg_ctl: the first process of a small container would be its parent
-     * and take its time to note its end, and PostgreSQL refuses to start while the zombie is there.
+     * Starts the server and waits until it responds. This method avoids pg_ctl: in a minimal container, PID 1 would
+     * become the parent of the postmaster and could be slow to reap it, and PostgreSQL refuses to start while the
+     * zombie exists.
      */
     public void start() {
         String data = dataDirectory().toString();
         begin("postgres", "-D", data, "-c", "listen_addresses=", "-c", "fsync=off", "-k", directory.toString());
         StandInServer.awaitTrue(
-                "an answer of the server", () -> sql("SELECT 'here'").strip().equals("here"));
+                "the server to respond", () -> sql("SELECT 'here'").strip().equals("here"));
     }
 
     /** Runs one statement and returns what psql printed, its errors included. */
@@ -82,7 +84,10 @@ public final class HandStartedServer implements AutoCloseable {
                 .finish();
     }
 
-    /** Begins a session that inserts and commits row after row into table t until it is ended; returns once it has. */
+    /**
+     * Starts a session that inserts and commits rows into table t until it is killed. Returns after the first row is
+     * committed.
+     */
     public void startInsertLoop() {
         sql("CREATE TABLE IF NOT EXISTS t (i bigint)");
         sql("CREATE OR REPLACE PROCEDURE spin() LANGUAGE plpgsql AS "
@@ -96,7 +101,7 @@ public final class HandStartedServer implements AutoCloseable {
         return sql("SELECT count(*) FROM t").strip();
     }
 
-    /** A command as the user that PostgreSQL runs as. */
+    /** Wraps a command so that it runs as the PostgreSQL user. */
     public static List<String> asPostgres(List<String> command) {
         if (!System.getProperty("user.name").equals("root")) {
             return command;
@@ -126,7 +131,7 @@ public final class HandStartedServer implements AutoCloseable {
         List<String> whole = new ArrayList<>(List.of(command));
         whole.set(0, binaries.resolve(command[0]).toString());
         try {
-            // Into a file: nobody reads a pipe while a server or a session runs.
+            // Redirect the output to a file, because a pipe would not be drained while a server or a session runs.
             Path output = Files.createTempFile(directory, "output", "");
             Process process = new ProcessBuilder(asPostgres(whole))
                     .directory(directory.toFile())
@@ -139,7 +144,7 @@ public final class HandStartedServer implements AutoCloseable {
         }
     }
 
-    /** Ends whatever is left of it. */
+    /** Terminates all remaining sessions and server processes. */
     @Override
     public void close() {
         sessions.forEach(session -> session.process().destroyForcibly());

@@ -38,7 +38,7 @@ class LifeWatchTest {
 
         StandInServer.signal("-KILL", process);
 
-        StandInServer.awaitTrue("end of " + process, () -> !life.isAlive(process));
+        StandInServer.awaitTrue("exit of process " + process, () -> !life.isAlive(process));
         assertThat(life.isAlive(process)).isFalse();
     }
 
@@ -47,7 +47,7 @@ class LifeWatchTest {
         long ended = server.startProcess();
         assertThat(life.isAlive(ended)).isTrue();
         StandInServer.signal("-KILL", ended);
-        StandInServer.awaitTrue("end of " + ended, () -> !StandInServer.isLiving(ended));
+        StandInServer.awaitTrue("exit of process " + ended, () -> !StandInServer.isLiving(ended));
 
         assertThat(life.isAlive(server.startProcess())).isTrue();
         assertThat(life.isAlive(ended)).isFalse();

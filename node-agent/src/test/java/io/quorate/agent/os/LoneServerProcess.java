@@ -3,7 +3,7 @@ package io.quorate.agent.os;
 import java.util.List;
 import java.util.Optional;
 
-/** The processes of a server that has only one, in a directory that stays where it is. */
+/** Represents a server that consists of a single process and whose data directory is never moved. */
 public interface LoneServerProcess extends ServerProcesses {
     @Override
     default boolean isKnownToGuards() {

@@ -40,7 +40,7 @@ class ProgramsTest {
         await().atMost(LIMIT).until(() -> isGone(child));
     }
 
-    /** A dead process that nobody has collected yet has no command line any more. */
+    /** Returns true if the process has exited. A zombie that has not been reaped yet has an empty command line. */
     private static boolean isGone(long pid) throws IOException {
         Path commandLine = Path.of("/proc/" + pid + "/cmdline");
         try {

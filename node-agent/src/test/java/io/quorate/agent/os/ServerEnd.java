@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Ends a real server after its test, so that it gives its shared memory back. One that is killed leaves that on the machine. */
+/**
+ * Shuts down a real server after its test so that it releases its shared memory. A server that is killed leaks the
+ * shared memory on the machine.
+ */
 public final class ServerEnd {
     private static final Duration BY_ITSELF = Duration.ofSeconds(10);
     private static final Duration BY_FORCE = Duration.ofSeconds(20);
@@ -16,20 +19,23 @@ public final class ServerEnd {
 
     private ServerEnd() {}
 
-    /** Also one that the test has frozen, in whole or in part. */
+    /** Shuts down the server, even if the test has frozen some or all of its processes. */
     public static void end(ServerProcesses processes) {
         Optional<Long> postmaster = processes.postmaster();
         postmaster.ifPresent(pid -> shutDown(pid, processes.all()));
         if (!processes.endAll(BY_FORCE)) {
-            throw new AssertionError("these processes of a server do not end: " + processes.all());
+            throw new AssertionError("server processes did not exit: " + processes.all());
         }
     }
 
-    /** SIGQUIT is the immediate shutdown. The others are killed, because it would wait five seconds for one that hangs. */
+    /**
+     * Requests an immediate shutdown with SIGQUIT. The other processes are killed, because the postmaster would wait
+     * five seconds for a hung child.
+     */
     private static void shutDown(long postmaster, List<Long> all) {
         long start = System.nanoTime();
         try {
-            // It fails only for a process that has ended since.
+            // The command fails only if the process has already exited.
             new ProcessBuilder("/bin/sh", "-c", "kill -QUIT $0 && kill -CONT $0", Long.toString(postmaster))
                     .start()
                     .onExit()

@@ -16,8 +16,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Processes that look like PostgreSQL's from outside: a program named {@code postgres} that works in a data directory and does
- * nothing. Whatever is left of them ends with {@link #close}.
+ * Starts processes that look like PostgreSQL processes from outside: each runs an idle program named {@code postgres}
+ * with the data directory as its working directory. {@link #close} kills all that remain.
  */
 public final class StandInServer implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -43,7 +43,7 @@ public final class StandInServer implements AutoCloseable {
         return dataDirectory;
     }
 
-    /** A postmaster without children, with its postmaster.pid. */
+    /** Starts a postmaster without children and writes its postmaster.pid. */
     public long startPostmaster() {
         long pid = startProcess();
         recordPostmaster(pid);
@@ -66,33 +66,33 @@ public final class StandInServer implements AutoCloseable {
         return pid;
     }
 
-    /** A process of the server whose parent is none of them, such as a backend that outlived its postmaster. */
+    /** Starts a server process whose parent is not a server process, like a backend that outlived its postmaster. */
     public long startProcess() {
         return awaitNamed("postgres", start(List.of(program.toString(), "3600"), dataDirectory));
     }
 
-    /** A process that renamed itself as backends do. */
+    /** Starts a process that has changed its process title as backends do. */
     public long startBackend() {
         String script = "exec -a 'postgres: app db [local] idle' \"$0\" 3600";
         return awaitNamed("postgres", start(List.of("/bin/bash", "-c", script, program.toString()), dataDirectory));
     }
 
-    /** A program of another name in the data directory. */
+    /** Starts a program with a different name in the data directory. */
     public long startShell() {
         return awaitNamed("sleep", start(List.of("/bin/sleep", "3600"), dataDirectory));
     }
 
-    /** A program named postgres elsewhere. */
+    /** Starts a program named postgres in another directory. */
     public long startElsewhere(Path directory) {
         return awaitNamed("postgres", start(List.of(program.toString(), "3600"), directory));
     }
 
-    /** A process of the server that has ended, of which its living parent takes no note. */
+    /** Creates a server process that has exited but is not reaped by its running parent. */
     public long startZombie() {
         Path pidFile = dataDirectory.resolveSibling("zombie.pid");
         String script = "\"$0\" 3600 & echo $! > \"$1.new\"; mv \"$1.new\" \"$1\"; exec sleep 3600";
         long parent = start(List.of("/bin/sh", "-c", script, program.toString(), pidFile.toString()), dataDirectory);
-        // A shell would take note of its child's end; sleep does not.
+        // A shell would reap its child, but sleep does not.
         awaitNamed("sleep", parent);
         long pid = Long.parseLong(read(pidFile).strip());
         signal("-KILL", awaitNamed("postgres", pid));
@@ -112,7 +112,7 @@ public final class StandInServer implements AutoCloseable {
         }
     }
 
-    /** Stops a process as Ctrl-Z would, until somebody continues or kills it. */
+    /** Suspends a process, as Ctrl-Z would, until it is continued or killed. */
     public static void stop(long pid) {
         signal("-STOP", pid);
         awaitTrue(
@@ -122,7 +122,7 @@ public final class StandInServer implements AutoCloseable {
 
     public static void signal(String signal, long pid) {
         try {
-            // The shell's own kill: a bare machine has no other.
+            // Use the shell's built-in kill, because a minimal system has no kill binary.
             Process kill = new ProcessBuilder("/bin/sh", "-c", "kill \"$@\"", "sh", signal, Long.toString(pid)).start();
             if (!kill.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
                 throw new AssertionError("kill " + signal + " " + pid + " failed");
@@ -135,12 +135,12 @@ public final class StandInServer implements AutoCloseable {
         }
     }
 
-    /** It exists and is no zombie. */
+    /** Returns true if the process exists and is not a zombie. */
     public static boolean isLiving(long pid) {
         return ProcessStatus.of(pid).filter(status -> !status.isDead()).isPresent();
     }
 
-    /** Waits for at most 30 s. */
+    /** Waits up to 30 s for the condition to become true. */
     public static void awaitTrue(String what, BooleanSupplier condition) {
         long start = System.nanoTime();
         while (!condition.getAsBoolean()) {
@@ -166,7 +166,10 @@ public final class StandInServer implements AutoCloseable {
         }
     }
 
-    /** The name changes when the started process executes the program, which may be after the start has returned; its arguments are there a moment later. */
+    /**
+     * Waits until the process has the given name and its arguments are visible. The name changes when the process
+     * executes the program, which may happen after the start call has returned. The arguments appear slightly later.
+     */
     private static long awaitNamed(String name, long pid) {
         awaitTrue(
                 name + " as process " + pid,

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** On node-a of a cluster whose agents all know the latest format. */
+/** Runs on node-a of a cluster whose agents all support the latest Raft log format. */
 public class FormatKeeperTest {
     private static final int FIRST = ClusterState.FIRST_FORMAT_VERSION;
     private static final int LATEST = ClusterState.FORMAT_VERSION;

@@ -19,14 +19,17 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 
-/** Agents with real servers on free ports of the loopback address. Their topology is what has been started so far. */
+/**
+ * Runs agents with real gRPC servers on free loopback ports. The cluster's members are the agents that have been
+ * started so far.
+ */
 public final class LoopbackAgents implements AutoCloseable {
     private final Map<NodeId, String> addresses = new ConcurrentHashMap<>();
     private final AtomicReference<ClusterState> topology = new AtomicReference<>(ClusterState.EMPTY);
     private final ExecutorService callbacks = Executors.newFixedThreadPool(2);
     private final List<Agent> agents = new ArrayList<>();
 
-    /** What one node has. Closing it ends its server and everything under way there. */
+    /** The components of one node. Closing it stops its server and cancels all calls in progress there. */
     public record Agent(
             NodeId node,
             ClusterLog log,
@@ -47,13 +50,21 @@ public final class LoopbackAgents implements AutoCloseable {
         return start(node, log, (board, router) -> List.of());
     }
 
-    /** @param services what the node's server offers besides the peer service */
+    /**
+     * Starts an agent with additional services.
+     *
+     * @param services the services that the node's server offers in addition to the peer service
+     */
     public Agent start(
             NodeId node, ClusterLog log, BiFunction<StatusBoard, ProposalRouter, List<BindableService>> services) {
         return start(node, log, services, new GroupWatch("", 0, "", recovery -> {}, order -> {}));
     }
 
-    /** @param group which of the cluster's groups the node belongs to */
+    /**
+     * Starts an agent in a specific Raft group.
+     *
+     * @param group identifies which of the cluster's Raft groups the node belongs to
+     */
     public Agent start(NodeId node, ClusterLog log, GroupWatch group) {
         return start(node, log, (board, router) -> List.of(), group);
     }
@@ -79,7 +90,7 @@ public final class LoopbackAgents implements AutoCloseable {
         return agent;
     }
 
-    /** Serves something else in a node's name. */
+    /** Starts a server with the given services, and announces it as the node's address. */
     public ApiServer serve(NodeId node, List<BindableService> services) {
         try {
             ApiServer server = ApiServer.start(

@@ -17,7 +17,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A log whose leadership, state and outcomes a test sets: for moments that no real log can be brought to at will. */
+/**
+ * A Raft log whose leadership, state and proposal outcomes are set by the test. It covers situations that cannot be
+ * produced on demand with a real log.
+ */
 public final class ScriptedLog implements ClusterLog {
     private final List<Consumer<AppliedState>> listeners = new CopyOnWriteArrayList<>();
     private final List<ClusterCommand> proposed = new CopyOnWriteArrayList<>();
@@ -57,7 +60,7 @@ public final class ScriptedLog implements ClusterLog {
         return this;
     }
 
-    /** What has been proposed here, in order. */
+    /** Returns the commands that were proposed here, in order. */
     public List<ClusterCommand> proposed() {
         return List.copyOf(proposed);
     }
@@ -73,7 +76,7 @@ public final class ScriptedLog implements ClusterLog {
         return applied;
     }
 
-    /** Those of the founding. */
+    /** Returns true for the initial members, and for members that the test has made voters. */
     @Override
     public boolean isVoter(Member member) {
         return member.raftIncarnation() == Member.FIRST_INCARNATION || voters.contains(member);

@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Statuses for tests: a healthy node unless said otherwise. */
+/** Builds node statuses for tests. By default the status describes a healthy node. */
 public final class StatusBuilder {
     public static final long SYSTEM = 7_000_000_000_000_000_001L;
 
@@ -79,7 +79,7 @@ public final class StatusBuilder {
         return new StatusBuilder(node, NodeRole.STANDBY, NodeState.STREAMING, Optional.of(new NodeId(upstream)));
     }
 
-    /** One that is neither: its server is down, say. */
+    /** Returns a builder for a node that is neither primary nor standby, for example because its server is down. */
     public static StatusBuilder unknown(String node, NodeState state) {
         return new StatusBuilder(node, NodeRole.UNKNOWN, state, Optional.empty());
     }
@@ -116,7 +116,7 @@ public final class StatusBuilder {
         return this;
     }
 
-    /** Less than it holds. */
+    /** Sets a replay position that is behind the node's WAL position. */
     public StatusBuilder replayed(long at) {
         replayLsn = Optional.of(new Lsn(at));
         return this;
@@ -198,14 +198,14 @@ public final class StatusBuilder {
         return this;
     }
 
-    /** Its loop does not count on the lease. */
+    /** Makes the node report that its control loop does not rely on the lease. */
     public StatusBuilder withoutLease() {
         holdsLease = false;
         leaseRemaining = Optional.empty();
         return this;
     }
 
-    /** A holder without a deadline. */
+    /** Makes the node a lease holder without a deadline, as in a paused cluster. */
     public StatusBuilder inPause() {
         leaseRemaining = Optional.empty();
         return this;

@@ -106,7 +106,7 @@ final class StatusReporterTest {
         ofAnotherOrder.close();
     }
 
-    /** A person has to copy the secrets, and nothing else says so: the agent only seems to be down. */
+    /** The operator must copy the secrets, and without this message the other agent would only appear to be down. */
     @Test
     void an_agent_with_another_authority_is_named_with_the_reason(@TempDir Path directory) throws Exception {
         TestAuthority own = TestAuthority.in(directory.resolve("own"));
@@ -211,7 +211,7 @@ final class StatusReporterTest {
         return agent.board().last(A).map(seen -> seen.status().sequence()).orElse(0L);
     }
 
-    /** Answers when told to. */
+    /** A peer that responds only when the test calls {@code answer}. */
     private static final class SlowPeer extends PeerServiceGrpc.PeerServiceImplBase {
         private final List<ReportRequest> requests = new CopyOnWriteArrayList<>();
         private final List<StreamObserver<ReportReply>> callers = new CopyOnWriteArrayList<>();

@@ -8,7 +8,7 @@ import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
 import java.util.Map;
 
-/** Founded clusters of data members with given api addresses. */
+/** Creates cluster states and bootstrap commands for data members with the given API addresses. */
 public final class Topologies {
     private Topologies() {}
 

@@ -112,7 +112,10 @@ class InvitationTest {
                 .hasMessageContaining("not signed by the authority that it sends along");
     }
 
-    /** A certificate of one authority, and another authority sent along. */
+    /**
+     * Returns a chain with a certificate that {@code signing} has issued, followed by the CA certificate of
+     * {@code sent}.
+     */
     private static X509Certificate[] shown(Authority signing, Caller.Role role, Authority sent) throws Exception {
         X509Certificate certificate = signing.signer()
                 .orElseThrow()

@@ -82,7 +82,7 @@ class KeyFileTest {
                 .hasMessageContaining("PKCS#8");
     }
 
-    /** Whatever is in the file, it is read or refused in words, and never by another exception. */
+    /** Any content is either parsed or rejected with a message, and never causes another exception. */
     @Test
     void noise_in_a_file_is_refused_in_words() {
         Random random = new Random(20261222);

@@ -72,7 +72,7 @@ class ComplaintTest {
                 .as("without log_line_prefix")
                 .contains(words);
         assertThat(Complaint.ofPromotion(PREFIX + "FATAL:  terminating connection due to administrator command"))
-                .as("ended by somebody else")
+                .as("terminated by an administrator")
                 .isEmpty();
     }
 

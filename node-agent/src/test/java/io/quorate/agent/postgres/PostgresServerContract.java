@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What the agent's loop relies on, whatever stands behind {@link PostgresServer}. Extend it and say how three servers are made. */
+/**
+ * Tests the behavior that the agent's control loop relies on in every {@link PostgresServer} implementation. A subclass
+ * defines how three servers are created.
+ */
 public abstract class PostgresServerContract extends ServerContract {
     @Test
     void a_new_server_comes_up_in_recovery_behind_the_fence_and_closed() {
@@ -34,7 +37,7 @@ public abstract class PostgresServerContract extends ServerContract {
         assertThat(seen.fenceStands()).isTrue();
         assertThat(seen.admitsClients()).isFalse();
         done(a().startFenced(LIMIT));
-        assertThat(look(a()).postmaster()).as("left as it is").isEqualTo(seen.postmaster());
+        assertThat(look(a()).postmaster()).as("the running server is not restarted").isEqualTo(seen.postmaster());
         failed(a().initialise(LIMIT));
     }
 
@@ -86,7 +89,7 @@ public abstract class PostgresServerContract extends ServerContract {
         assertThat(ended.receiver()).isEqualTo(ReceiverState.CUT);
         assertThat(ended.fenceStands()).isTrue();
         assertThat(ended.systemIdentifier()).isPresent();
-        assertThat(ended.position()).as("nobody knows where its WAL ends").isEmpty();
+        assertThat(ended.position()).as("the end of the WAL is unknown after a kill").isEmpty();
         failed(a().stopFast(LIMIT));
         failed(a().promote(new Timeline(7), new Epoch(7), SyncSet.NOBODY, () -> true, LIMIT));
         failed(a().cutReceiver(EPOCH, LIMIT));
@@ -123,7 +126,7 @@ public abstract class PostgresServerContract extends ServerContract {
 
         done(a().rewindTo(servers.upstream(1), LIMIT));
 
-        assertThat(look(a()).incarnation()).as("it had nothing to take back").isEqualTo(incarnation);
+        assertThat(look(a()).incarnation()).as("the rewind had no WAL to discard").isEqualTo(incarnation);
     }
 
     @Test
@@ -140,10 +143,10 @@ public abstract class PostgresServerContract extends ServerContract {
         assertThat(seen.position()).contains(cut);
         assertThat(done(b().cutReceiver(EPOCH, LIMIT))).isEqualTo(cut);
         servers.losePower(1);
-        assertThat(look(b()).position()).as("it was no primary").isEmpty();
-        assertThat(done(b().startFenced(LIMIT))).as("what was told is there").isEqualTo(cut);
+        assertThat(look(b()).position()).as("the server was not a primary").isEmpty();
+        assertThat(done(b().startFenced(LIMIT))).as("the reported WAL survives a power loss").isEqualTo(cut);
         assertThat(done(b().stopFast(LIMIT))).isEqualTo(cut);
-        assertThat(look(b()).position()).as("it was no primary").isEmpty();
+        assertThat(look(b()).position()).as("the server was not a primary").isEmpty();
         done(b().startFenced(LIMIT));
         done(b().follow(servers.upstream(0), LIMIT));
         awaitStreaming(1);

@@ -5,9 +5,9 @@ import io.quorate.consensus.model.Epoch;
 import java.util.Optional;
 
 /**
- * What a {@link PromiseFile} does, without a file.
+ * An in-memory equivalent of a {@link PromiseFile}.
  *
- * @param known empty when it cannot be read any more
+ * @param known the stored promise; empty if it has become unreadable
  */
 public record PromiseInMemory(Optional<ReceiverPromise> known) {
     public static final PromiseInMemory NONE = new PromiseInMemory(Optional.of(ReceiverPromise.forGood(Epoch.NONE)));
@@ -22,12 +22,16 @@ public record PromiseInMemory(Optional<ReceiverPromise> known) {
         return isKept ? this : new PromiseInMemory(Optional.of(next));
     }
 
-    /** Of a server that is pointed at the primary of this epoch already. */
+    /**
+     * Replaces an unreadable promise with the given epoch, for a server that already follows the primary of that epoch.
+     */
     public PromiseInMemory readableAs(Epoch epoch) {
         return known.isPresent() ? this : raisedTo(epoch);
     }
 
-    /** WAL may come from the primary of this epoch, however seldom it has renewed. */
+    /**
+     * Returns true if the promise allows receiving WAL from the primary of this epoch, regardless of its renewal count.
+     */
     public boolean allows(Epoch upstream) {
         return known.filter(promised -> promised.epoch().compareTo(upstream) <= 0)
                 .isPresent();
@@ -39,6 +43,6 @@ public record PromiseInMemory(Optional<ReceiverPromise> known) {
 
     @Override
     public String toString() {
-        return known.map(ReceiverPromise::toString).orElse("something that cannot be read");
+        return known.map(ReceiverPromise::toString).orElse("(unreadable)");
     }
 }

@@ -14,16 +14,18 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** What all contracts of a {@link PostgresServer} begin with: a primary, and standbys that stream from it. */
+/**
+ * Provides the setup that all {@link PostgresServer} contract tests share: a primary, and standbys that stream from it.
+ */
 public abstract class ServerContract {
     static final Duration LIMIT = Duration.ofSeconds(60);
 
-    /** Of the first server's primacy. */
+    /** The epoch in which the first server is primary. */
     static final Epoch EPOCH = new Epoch(3);
 
     ServersUnderTest servers;
 
-    /** Three empty places for servers. */
+    /** Creates three servers with empty data directories. */
     protected abstract ServersUnderTest create() throws Exception;
 
     @BeforeEach
@@ -48,7 +50,7 @@ public abstract class ServerContract {
         return servers.upstream(index).node();
     }
 
-    /** The first server serves clients on timeline 2, and waits for no standby. */
+    /** Makes the first server a primary that serves clients on timeline 2 and has no synchronous standbys. */
     final void makePrimary() {
         makePrimary(SyncSet.NOBODY);
     }
@@ -62,7 +64,7 @@ public abstract class ServerContract {
         done(a().admitClients(LIMIT));
     }
 
-    /** Streams from the first server. */
+    /** Makes the given server a standby that streams from the first server. */
     final void makeStandby(int index) {
         PostgresServer standby = servers.server(index);
         done(standby.cloneFrom(servers.upstream(0), LIMIT));
@@ -77,7 +79,7 @@ public abstract class ServerContract {
         servers.await(() -> standby.observe().receiver().isStreaming(), () -> "streams: " + standby.observe());
     }
 
-    /** The first server as primary of that epoch. */
+    /** Returns the first server as an upstream that is primary in the given epoch. */
     final Upstream upstreamIn(Epoch epoch) {
         Upstream upstream = servers.upstream(0);
         return new Upstream(upstream.node(), upstream.host(), upstream.port(), epoch);

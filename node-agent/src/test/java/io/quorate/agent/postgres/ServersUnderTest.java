@@ -7,58 +7,67 @@ import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Three servers that a {@link ServerContract} is tried on; nothing is initialised yet. */
+/** Three servers on which a {@link ServerContract} runs. None of them is initialized at first. */
 public interface ServersUnderTest extends AutoCloseable {
-    /** 0, 1 or 2. */
+    /** Returns the server with index 0, 1 or 2. */
     PostgresServer server(int index);
 
-    /** The same, as the others connect to it. */
+    /** Returns the upstream configuration with which the other servers connect to the given one. */
     Upstream upstream(int index);
 
-    /** What {@link PostgresServer#initialise} makes, if need be a copy. */
+    /**
+     * Creates a data directory like {@link PostgresServer#initialise}. An implementation may copy a prepared one
+     * instead.
+     */
     default void initialise(int index) {
         assertThat(server(index).initialise(ServerContract.LIMIT)).isInstanceOf(ActionResult.Done.class);
     }
 
-    /** A client begins to commit on this primary; returns when the server has the commit. */
+    /** Starts a client's commit on this primary, and returns once the server has written the commit record. */
     Commit commit(int index);
 
-    /** The server has had it, and time to acknowledge it, and has not. */
+    /** Asserts that the commit is not acknowledged, although the server has had enough time to acknowledge it. */
     void assertStaysWaiting(Commit commit);
 
-    /** A client writes something on this primary, which waits for nobody who is not there. */
+    /**
+     * Commits a write on this primary and waits for the acknowledgement. The primary must not be waiting for an
+     * unavailable standby.
+     */
     default void write(int index) {
         Commit commit = commit(index);
         await(commit::isAcknowledged, () -> "the commit is acknowledged");
     }
 
-    /** This primary writes WAL that stays in memory: nobody has asked for its flush. Returns when standbys have had time to get it. */
+    /** Writes WAL on this primary without flushing it, and returns after the standbys have had time to receive it. */
     void writeWithoutFlush(int index);
 
-    /** Its host loses power and has it back; or its processes are killed, where nobody can do more to it. */
+    /**
+     * Simulates a power loss on the server's host. An implementation that cannot do so kills the server's processes
+     * instead.
+     */
     void losePower(int index);
 
-    /** This standby receives, and replays no commit any more, until it does again. */
+    /** Sets whether this standby stops replaying commits while it keeps receiving WAL. */
     void delayReplay(int index, boolean isDelayed);
 
-    /** What this server has promised cannot be read any more. */
+    /** Makes this server's stored promise unreadable. */
     void garblePromise(int index);
 
-    /** Waits until it holds; after a deadline of its own fails with the description. */
+    /** Waits until the condition is true, and fails with the description after a timeout. */
     void await(BooleanSupplier condition, Supplier<String> description);
 
     @Override
     void close() throws IOException;
 
-    /** A commit that a client has asked for. */
+    /** A commit that a client has requested. */
     interface Commit {
-        /** The client has been told that it is done. */
+        /** Returns true if the commit has been acknowledged to the client. */
         boolean isAcknowledged();
 
-        /** Others who read on this server see it. */
+        /** Returns true if the commit is visible to other sessions on this server. */
         boolean isSeen();
 
-        /** Where the WAL ended when it had been acknowledged, or later. */
+        /** Returns the end of the WAL at or after the time when the commit was acknowledged. */
         Lsn end();
     }
 }

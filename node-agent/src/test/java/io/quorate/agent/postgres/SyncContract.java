@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Epochs, promises, and what commits wait for, whatever stands behind {@link PostgresServer}. node-a is primary in epoch 3. */
+/**
+ * Tests epochs, promises and synchronous replication for every {@link PostgresServer} implementation. node-a is primary
+ * in epoch 3.
+ */
 public abstract class SyncContract extends ServerContract {
     private static final Epoch LATER = new Epoch(5);
 
@@ -33,7 +36,7 @@ public abstract class SyncContract extends ServerContract {
 
         done(b().stopFast(LIMIT));
         done(b().startFenced(LIMIT));
-        assertThat(look(b()).epoch()).as("the last known").isEqualTo(EPOCH);
+        assertThat(look(b()).epoch()).as("the last known epoch").isEqualTo(EPOCH);
     }
 
     @Test
@@ -181,7 +184,8 @@ public abstract class SyncContract extends ServerContract {
 
         servers.losePower(0);
         done(a().startFenced(LIMIT));
-        // In recovery it may stay hidden: a checkpoint that was made while it waited names it as under way.
+        // The commit may stay invisible during recovery, because a checkpoint taken while it was waiting lists the
+        // transaction as in progress.
         done(a().promote(new Timeline(3), EPOCH.next(), SyncSet.BLOCKED, () -> true, LIMIT));
 
         assertThat(commit.isSeen()).isTrue();
@@ -211,7 +215,7 @@ public abstract class SyncContract extends ServerContract {
 
         failed(a().applySync(LATER, SyncSet.NOBODY, LIMIT));
         failed(b().applySync(EPOCH, SyncSet.NOBODY, LIMIT));
-        done(a().endAtOnce(LIMIT) ? a().startFenced(LIMIT) : ActionResult.failed("it has not ended"));
+        done(a().endAtOnce(LIMIT) ? a().startFenced(LIMIT) : ActionResult.failed("the server could not be killed"));
         failed(a().applySync(EPOCH, SyncSet.NOBODY, LIMIT));
     }
 
@@ -248,7 +252,7 @@ public abstract class SyncContract extends ServerContract {
         done(b().follow(upstreamIn(LATER), LIMIT));
     }
 
-    /** They have said that they hold what the primary holds. */
+    /** Waits until the given standbys have confirmed all WAL of the primary. */
     private void awaitConfirmed(Set<NodeId> nodes) {
         Lsn end = look(a()).position().orElseThrow().lsn();
         servers.await(

@@ -25,10 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What people change in a database and the cluster relies on. */
+/** Tests how the agent handles manual changes to the roles and parameters that the cluster relies on. */
 class ServerUpkeepIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
-    /** As initdb writes it; without it PostgreSQL 13 and 14 take less. */
+    /** This is the value that initdb writes. Without it, PostgreSQL 13 and 14 use a smaller default. */
     private static final String INITIAL_BUFFERS = "\nshared_buffers = 128MB";
 
     private TestServers servers;
@@ -52,7 +52,7 @@ class ServerUpkeepIT {
         return upkeep.look(true, LIMIT);
     }
 
-    /** Another node's way in. */
+    /** Connects as another node would, and returns the result of a test query or the error message. */
     private String enter() {
         ServerSessions sessions = new ServerSessions(
                 a.settings(), new ServerFiles(a.settings().data(), a.settings().state()), new Problems());
@@ -77,7 +77,7 @@ class ServerUpkeepIT {
 
         assertThat(look()).isEmpty();
 
-        // Processes that read their files again just now say without a statement what is missing.
+        // Processes that have just reloaded the configuration log a missing file too, but without a statement.
         assertThat(a.log()).doesNotContain("STATEMENT");
     }
 
@@ -161,7 +161,7 @@ class ServerUpkeepIT {
         a.execute("ALTER ROLE quorate_replication PASSWORD 'x'");
 
         assertThat(b.upkeep().look(false, LIMIT)).isEmpty();
-        assertThat(b.upkeep().look(true, LIMIT)).as("it was one a moment ago").isEmpty();
+        assertThat(b.upkeep().look(true, LIMIT)).as("the node was the primary a moment ago").isEmpty();
         assertThat(look()).singleElement().asString().endsWith("role quorate_replication (PASSWORD)");
 
         b.done(b.server().stopFast(LIMIT));
@@ -307,19 +307,19 @@ class ServerUpkeepIT {
     void what_waits_for_a_restart_is_told_also_where_no_settings_are_those_of_all_nodes() throws Exception {
         setBySystem(a, "max_connections", "150");
         servers.await(
-                () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").size() == 1, () -> "it has been read");
+                () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").size() == 1, () -> "the configuration has been reloaded");
 
         assertThat(look()).isEmpty();
         assertThat(a.server().problems()).containsExactly("max_connections is 100, and 150 after a restart");
 
         setBySystem(a, "max_connections", "100");
         servers.await(
-                () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").isEmpty(), () -> "it has been read");
+                () -> a.query("SELECT 1 FROM pg_settings WHERE pending_restart").isEmpty(), () -> "the configuration has been reloaded");
         assertThat(look()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
     }
 
-    /** PostgreSQL counts a line that is gone as a change, though it set what is the default. */
+    /** PostgreSQL treats a removed line as a change even if the line set the default value. */
     @Test
     void a_restart_that_would_change_nothing_is_not_told() throws Exception {
         assertThat(Files.readString(a.settings().userConfig())).contains("\nmax_connections = 100", INITIAL_BUFFERS);
@@ -329,7 +329,7 @@ class ServerUpkeepIT {
         servers.await(
                 () -> a.query("SELECT name FROM pg_settings WHERE pending_restart")
                         .contains("max_connections"),
-                () -> "it has been read");
+                () -> "the configuration has been reloaded");
 
         assertThat(look()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
@@ -442,7 +442,7 @@ class ServerUpkeepIT {
                                         "SELECT rolname FROM pg_db_role_setting JOIN pg_roles r ON r.oid = setrole WHERE rolname IN ('app', 'batch')")
                                 .size()
                         == 2,
-                () -> "node-b has it by WAL");
+                () -> "node-b has replayed the role settings");
 
         assertThat(look()).isEmpty();
         assertThat(b.upkeep().look(false, LIMIT)).isEmpty();

@@ -46,7 +46,10 @@ class RecoveryOrderTest {
         assertThat(other.name()).isNotEqualTo(order().name());
     }
 
-    /** It names a Raft group on disks: a version that made another name of the same order would not find its own log. */
+    /**
+     * The name identifies a Raft group on disk. A version that derived a different name from the same order would not
+     * find its Raft log.
+     */
     @Test
     void the_name_of_an_order_stays_what_it_was_when_the_order_was_given() throws Exception {
         Path given = Path.of("src/test/resources/golden/recovery-order.txt");

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The primary's agent with one follower, over a real socket; time passes only when a test says so. */
+/**
+ * Tests the primary's agent with one connection pool client, over a real socket. The clock advances only when the test
+ * moves it.
+ */
 class PoolsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final NodeStatus PRIMARY = StatusBuilder.primary("node-a").build();
@@ -207,7 +210,10 @@ class PoolsTest {
         }
     }
 
-    /** Returns when the follower has been asked, and its report has arrived. */
+    /**
+     * Starts pausing the pools for a switchover. Returns once the pool client's report has arrived and the client has
+     * been asked to pause.
+     */
     private CompletableFuture<Boolean> pause(long switchover) {
         await().atMost(PATIENCE).until(() -> pools.names().contains("web 1"));
         CompletableFuture<Boolean> paused = new CompletableFuture<>();

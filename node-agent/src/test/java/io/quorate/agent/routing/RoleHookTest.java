@@ -19,7 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With real programs. */
+/** Tests the role hook with real programs. */
 class RoleHookTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final NodeStatus PRIMARY = StatusBuilder.primary("n1").build();
@@ -75,7 +75,7 @@ class RoleHookTest {
             assertThat(notes.get(0).what()).isEqualTo("its hook for the role primary has failed: see its agent's log");
             long child =
                     Long.parseLong(Files.readString(Path.of(program() + ".pid")).strip());
-            // One that nobody has reaped yet has no command any more.
+            // A process that has not been reaped yet has no command.
             await().atMost(PATIENCE)
                     .until(() -> ProcessHandle.of(child)
                             .flatMap(left -> left.info().command())
@@ -101,7 +101,7 @@ class RoleHookTest {
 
         assertThat(HookRole.UNKNOWN.after(unconfirmed)).isEqualTo(HookRole.UNKNOWN);
         assertThat(HookRole.UNKNOWN.after(DOWN))
-                .as("fenced while its agent was away")
+                .as("fenced while its agent was down")
                 .isEqualTo(HookRole.NONE);
         assertThat(HookRole.PRIMARY.after(unconfirmed)).isEqualTo(HookRole.NONE);
         assertThat(HookRole.PRIMARY.after(CLOSED)).isEqualTo(HookRole.NONE);

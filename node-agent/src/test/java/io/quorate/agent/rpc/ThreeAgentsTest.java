@@ -39,7 +39,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Three agents with real servers over the in-memory logs: what the services and the router promise together. */
+/**
+ * Tests the services and the proposal router together, with three agents on real gRPC servers and in-memory Raft logs.
+ */
 final class ThreeAgentsTest {
     private static final NodeId A = new NodeId("node-a");
     private static final NodeId B = new NodeId("node-b");

@@ -10,19 +10,22 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two processes want to be the only one. */
+/** Tests the agent lock with two competing processes. */
 public class AgentLockTest {
     @TempDir
     Path folder;
 
-    /** The other process: takes the lock, says so, and holds it until it is killed. */
+    /**
+     * Runs as the competing process. It tries to take the lock, prints the result, and holds the lock until it is
+     * killed.
+     */
     public static void main(String[] state) throws IOException {
         Optional<AgentLock> lock = AgentLock.tryTake(Path.of(state[0]));
         System.out.println(lock.isPresent());
         int unused = System.in.read();
     }
 
-    /** An agent, for all that the lock knows. */
+    /** Starts a process that takes the lock like an agent. */
     public static Process start(Path state) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -54,7 +57,7 @@ public class AgentLockTest {
     @Test
     void who_only_keeps_agents_out_needs_no_right_to_write() throws Exception {
         Files.copy(Path.of("/bin/sleep"), folder.resolve("agent.lock"));
-        // Nobody can write to a program that runs.
+        // The file of a running program cannot be opened for writing, even by root.
         Process busy = new ProcessBuilder(folder.resolve("agent.lock").toString(), "600").start();
         try (AgentLock held = AgentLock.keepOut(folder).orElseThrow()) {
             assertThat(held).isNotNull();

@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 
-/** With the agent's own {@code logback.xml}. */
+/** Tests how exceptions are logged with the agent's own {@code logback.xml}. */
 class FailureWordsTest {
     private static String line(Throwable failure) throws Exception {
         LoggerContext context = new LoggerContext();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.newsclub.net.unix.AFUNIXDatagramChannel;
 import org.newsclub.net.unix.AFUNIXSocketAddress;
 
-/** What a service manager hears, on a real socket. */
+/** Tests the notifications to systemd over a real socket. */
 class ServiceNoticesTest {
     @TempDir
     Path folder;
@@ -108,11 +108,13 @@ class ServiceNoticesTest {
         return channel;
     }
 
-    /** A datagram is there when it has been sent. */
+    /**
+     * Returns the pending datagrams. No wait is needed, because a datagram is available as soon as it has been sent.
+     */
     private static List<String> heard(AFUNIXDatagramChannel manager) throws IOException {
         List<String> heard = new ArrayList<>();
         ByteBuffer buffer = ByteBuffer.allocate(1000);
-        // Whoever sends has no name of its own, so that no address tells whether something was received.
+        // The sender is unnamed, so the returned address does not show whether a datagram was received.
         for (manager.receive(buffer); buffer.position() > 0; manager.receive(buffer)) {
             heard.add(StandardCharsets.UTF_8.decode(buffer.flip()).toString());
             buffer.clear();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Plain files stand for the sockets. */
+/** Tests the link to PostgreSQL's socket, with regular files in place of the sockets. */
 class SocketLinkTest {
     private static final String NAME = ".s.PGSQL.5432";
 

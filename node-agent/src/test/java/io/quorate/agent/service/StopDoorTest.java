@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Somebody on this machine asks an agent to stop its node, over a real socket. */
+/** Tests requests from a local process to stop the node, over a real socket. */
 class StopDoorTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -69,7 +69,7 @@ class StopDoorTest {
         assertThat(first.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.FAILED);
         assertThat(second.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Outcome.FAILED);
         assertThat(news).containsExactly("handed over", "too late");
-        assertThat(orders).as("further orders").isEmpty();
+        assertThat(orders).as("further stop requests").isEmpty();
     }
 
     @Test
@@ -145,7 +145,7 @@ class StopDoorTest {
 
     private StopOrder nextOrder() throws InterruptedException {
         StopOrder order = orders.poll(LIMIT.toSeconds(), TimeUnit.SECONDS);
-        assertThat(order).as("an order").isNotNull();
+        assertThat(order).as("a stop request").isNotNull();
         return order;
     }
 

@@ -31,11 +31,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Settings that are the same on all nodes, on a real server. */
+/** Tests the cluster-wide settings on a real server. */
 class NodeSettingsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    /** Before it, a standby with less than its primary ended. */
+    /** The first version in which a standby with lower limits than its primary pauses replay instead of exiting. */
     private static final int WITH_PAUSE = 14;
 
     private static final int WITH_VIEW_OF_MAPS = 15;
@@ -182,7 +182,7 @@ class NodeSettingsIT {
 
     @Test
     void lines_of_pg_ident_conf_are_there_beside_the_agents_own_also_after_a_start() throws Exception {
-        assumeTrue(version() >= WITH_VIEW_OF_MAPS, "this PostgreSQL does not tell which maps it has read");
+        assumeTrue(version() >= WITH_VIEW_OF_MAPS, "this PostgreSQL version does not show which maps it has read");
         PostgresSettings broken = new PostgresSettings(Map.of(), List.of(), List.of("staff /( app"));
         assertThat(a.nodeSettings().problems(broken, LIMIT))
                 .singleElement()
@@ -298,7 +298,7 @@ class NodeSettingsIT {
                 .contains(late.toString());
     }
 
-    /** As on a server that was adopted: it would win over what is set for all nodes. */
+    /** This happens on an adopted server, where ALTER SYSTEM would override the cluster-wide parameter. */
     @Test
     void what_alter_system_says_as_all_nodes_do_goes_with_their_setting() throws Exception {
         a.execute("ALTER SYSTEM SET work_mem = '7MB'");
@@ -339,7 +339,7 @@ class NodeSettingsIT {
         b.nodeSettings().apply(more, LIMIT);
         NodeSettings settings = b.nodeSettings();
         b.execute("SELECT pg_wal_replay_pause()");
-        assertThat(settings.lackingForReplay(LIMIT)).as("paused by somebody").isEmpty();
+        assertThat(settings.lackingForReplay(LIMIT)).as("paused manually").isEmpty();
         b.execute("SELECT pg_wal_replay_resume()");
 
         boolean isPaused = version() >= WITH_PAUSE;
@@ -380,7 +380,7 @@ class NodeSettingsIT {
         b.done(b.server().follow(a.asUpstream(), LIMIT));
         servers.await(
                 () -> pending(b).contains(new PendingRestart("max_connections", "100", "40", false)),
-                () -> "node-b has been told: " + pending(b));
+                () -> "node-b has received the primary's value: " + pending(b));
         restartStandby(b);
         assertThat(b.query("SHOW max_connections")).containsExactly("40");
         assertThat(pending(b)).isEmpty();
@@ -411,7 +411,9 @@ class NodeSettingsIT {
         a.execute("CREATE TABLE written (id int)");
     }
 
-    /** PostgreSQL 18, and 16 and 17 since May 2025, start no standby with logical slots and without hot standby. */
+    /**
+     * PostgreSQL 18, and 16 and 17 since May 2025, refuse to start a standby that has logical slots but no hot standby.
+     */
     @Test
     void beside_logical_slots_less_is_refused_where_postgresql_would_not_start_with_it() throws Exception {
         Files.writeString(a.settings().userConfig(), "wal_level = logical\n");
@@ -479,7 +481,7 @@ class NodeSettingsIT {
         assertThat(show("max_connections")).isEqualTo("123");
     }
 
-    /** Lines that cannot be the same everywhere: the others have a file of their own. */
+    /** The rules cannot be cluster-wide here, so the other nodes each have their own file. */
     @Test
     void a_node_that_lacks_lines_of_its_own_lets_nobody_in_and_says_so() throws IOException, InterruptedException {
         Files.writeString(a.settings().userHba(), "# none yet\n");

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Standbys that all have to be started again. */
+/** Tests the restart order when all standbys need a restart. */
 class RestartTurnTest {
     private static List<Boolean> threeLooks(NodeId self, ClusterState state) {
         RestartTurn turn = new RestartTurn(self);

@@ -6,9 +6,10 @@ import java.util.IdentityHashMap;
 import java.util.Set;
 
 /**
- * Once a write was acknowledged in an epoch, none that is begun after that is acknowledged in an earlier one. What was under way may be:
- * a machine that was suspended finds the answers of its standbys when it wakes up, and they have what it tells of. With async it needs no
- * answers, so there it is not promised of such a machine until its guard has had its turn.
+ * Checks that once a write has been acknowledged in an epoch, no write that begins later is acknowledged in an earlier
+ * epoch. A write that was already in progress may be: a suspended machine receives its standbys' confirmations when it
+ * resumes, and those standbys do have the write. With async durability no confirmations are needed, so the guarantee
+ * does not apply to a resumed machine until its guard has run.
  */
 final class AcknowledgedInOrder implements Invariant {
     private final World world;

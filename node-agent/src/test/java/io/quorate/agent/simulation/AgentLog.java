@@ -17,7 +17,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One agent's way to the log: its own member, and through the network that of the leader. */
+/**
+ * Gives one simulated agent access to the Raft log, through its own Raft member and through the leader's member over
+ * the network.
+ */
 public final class AgentLog implements ClusterLog {
     private static final Logger LOG = LoggerFactory.getLogger(AgentLog.class);
     private static final long RETRY = 50 * Dice.MS;
@@ -30,7 +33,11 @@ public final class AgentLog implements ClusterLog {
     private boolean isClosed;
     private final List<Consumer<AppliedState>> listeners = new ArrayList<>();
 
-    /** @param wake runs whenever something may have changed */
+    /**
+     * Creates the log client of one agent.
+     *
+     * @param wake runs whenever something may have changed
+     */
     AgentLog(RaftMember member, Network network, SimProcess process, Runnable wake, Dice dice) {
         this.member = member;
         this.network = network;
@@ -39,7 +46,7 @@ public final class AgentLog implements ClusterLog {
         this.dice = dice;
     }
 
-    /** As the coordinator: at this node. */
+    /** Proposes a command on the local member, as the coordinator does. */
     @Override
     public CompletableFuture<ProposalOutcome> propose(ClusterCommand command, Duration deadline) {
         Answer answer = new Answer(deadline);
@@ -51,7 +58,10 @@ public final class AgentLog implements ClusterLog {
         return answer.future;
     }
 
-    /** As any node: to whoever leads, as long as it is certain that nobody was told yet. */
+    /**
+     * Forwards a command to the current leader, as any node does. Retries as long as it is certain that no leader has
+     * accepted the command.
+     */
     CompletableFuture<ProposalOutcome> route(ClusterCommand command, Duration deadline) {
         Answer answer = new Answer(deadline);
         tryOnce(command, answer);
@@ -98,12 +108,12 @@ public final class AgentLog implements ClusterLog {
         wake.run();
     }
 
-    /** As the real log does: one that fails is no reason to stop. */
+    /** Notifies a listener. As in the real Raft log, a listener that fails does not stop processing. */
     private static void tell(Consumer<AppliedState> listener, AppliedState newest) {
         try {
             listener.accept(newest);
         } catch (RuntimeException failed) {
-            LOG.atError().setCause(failed).log("a listener of the log failed");
+            LOG.atError().setCause(failed).log("a Raft log listener failed");
         }
     }
 
@@ -149,7 +159,7 @@ public final class AgentLog implements ClusterLog {
         listeners.clear();
     }
 
-    /** What a proposal comes to, at the latest at its deadline. */
+    /** The outcome of a proposal, which is completed no later than its deadline. */
     private final class Answer {
         private final CompletableFuture<ProposalOutcome> future = new CompletableFuture<>();
         private boolean isSubmitted;

@@ -6,7 +6,7 @@ import io.quorate.consensus.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tells every {@link Invariant} of everything. */
+/** Forwards every simulation event to every {@link Invariant}. */
 final class Checks implements Invariant {
     private final List<Invariant> all;
 
@@ -24,12 +24,12 @@ final class Checks implements Invariant {
                 new UnfinishedNeverStarted(world)));
     }
 
-    /** Somebody else to be told. */
+    /** Registers an additional listener. */
     void tellToo(Invariant listener) {
         all.add(listener);
     }
 
-    /** Nothing is promised of servers that no agent holds and no log knows of. */
+    /** Disables all invariants. No guarantees apply to servers that no agent manages and that no Raft log records. */
     void judgeNothing() {
         all.clear();
     }

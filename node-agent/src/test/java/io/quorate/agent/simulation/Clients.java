@@ -3,7 +3,10 @@ package io.quorate.agent.simulation;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 
-/** Applications: each is beside one node or free to go to any; they write, wait, read, and now and then give up waiting. */
+/**
+ * Simulates applications. Each client is located next to one node or can connect to any node. Clients write, wait,
+ * read, and occasionally cancel a wait.
+ */
 final class Clients {
     private final World world;
     private final Dice dice;
@@ -22,7 +25,7 @@ final class Clients {
     void begin(int clients) {
         List<NodeId> nodes = world.hosts().stream().map(Host::id).toList();
         for (int i = 0; i < clients; i++) {
-            // The last ones stay beside a node, and with it on its side of a cut.
+            // The last clients stay next to one node, and therefore on its side of a network partition.
             NodeId home = nodes.get(i % nodes.size());
             next(home);
         }

@@ -44,10 +44,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What a committed command means, in a sentence. Nothing where a reader of a story learns nothing: of renewals only the first one in an
- * epoch counts.
+ * Describes a committed command in one sentence. The result is empty if the command would not help the reader of a
+ * scenario trace. For example, only the first renewal in an epoch is described.
  *
- * @param after the state that the command has made
+ * @param after the state that results from the command
  */
 public record CommandWords(ClusterState before, ClusterState after) implements CommandHandler<Optional<String>> {
     static Optional<String> of(ClusterState before, ClusterState after, ClusterCommand command) {
@@ -56,14 +56,12 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
 
     @Override
     public Optional<String> foundCluster(FoundCluster command) {
-        return Optional.of("the cluster is founded, its members are "
-                + names(command.members().stream().map(member -> member.id()).toList()) + ", a lease runs for "
-                + command.settings().leaseDuration().toSeconds() + " s");
+        return Optional.of("the cluster is created with members " + names(command.members().stream().map(member -> member.id()).toList()) + " and a lease duration of " + command.settings().leaseDuration().toSeconds() + " s");
     }
 
     @Override
     public Optional<String> recoverCluster(RecoverCluster command) {
-        return Optional.of("survivors go on as a new group, on the word of " + command.requestedBy());
+        return Optional.of("the survivors continue as a new Raft group, as requested by " + command.requestedBy());
     }
 
     @Override
@@ -80,14 +78,14 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
         boolean isFirst = before.lease().filter(lease -> !lease.isRenewed()).isPresent();
         return isFirst
                 ? Optional.of(
-                        command.holder() + " has renewed for the first time: only now is the lease worth anything")
+                        command.holder() + " has renewed for the first time: the lease is now usable")
                 : Optional.empty();
     }
 
     @Override
     public Optional<String> renewLeaseFor(RenewLeaseFor command) {
         if (before.doubtedAt().isPresent()) {
-            return Optional.of(command.holder() + " has renewed: the doubt is over");
+            return Optional.of(command.holder() + " has renewed: the suspicion is cleared");
         }
         boolean isAsBefore = before.lease()
                 .filter(lease -> lease.isRenewed() && lease.duration().equals(command.duration()))
@@ -97,13 +95,7 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
 
     @Override
     public Optional<String> releaseLease(ReleaseLease command) {
-        return Optional.of(command.holder() + " gives back the lease of epoch " + command.epoch()
-                + command.finalPosition()
-                        .map(end -> ", its WAL ends for good at " + end)
-                        .orElse("")
-                + command.successor()
-                        .map(next -> ", " + next + " has all of it")
-                        .orElse(""));
+        return Optional.of(command.holder() + " releases the lease of epoch " + command.epoch() + command.finalPosition().map(end -> ", its final WAL position is " + end).orElse("") + command.successor().map(next -> ", " + next + " has all of it").orElse(""));
     }
 
     @Override
@@ -115,7 +107,7 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
     @Override
     public Optional<String> doubtLease(DoubtLease command) {
         return Optional.of(
-                "the lease of epoch " + command.epoch() + " is doubted, after " + command.renewalsSeen() + " renewals");
+                "the lease holder of epoch " + command.epoch() + " is suspected, after " + command.renewalsSeen() + " renewals");
     }
 
     @Override
@@ -148,23 +140,22 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
 
     private static String waits(EstablishEpoch command) {
         return command.standbys().isEmpty()
-                ? "writes wait for nobody"
+                ? "writes wait for no standby"
                 : "writes wait for " + command.acknowledgements() + " of "
                         + names(command.standbys().keySet());
     }
 
     @Override
     public Optional<String> recordSync(RecordSync command) {
-        return Optional.of("recorded anew who counts: " + electable(after));
+        return Optional.of("the synchronous standbys are updated: " + electable(after));
     }
 
-    /** Whose word the next election needs. */
+    /** Describes whose promises the next election needs. */
     static String electable(ClusterState state) {
         return state.sync()
                 .map(sync -> sync.isAlone()
-                        ? "nobody but " + sync.holder() + " can be chosen next"
-                        : "the next choice needs the promise of " + sync.holder() + ", or of " + sync.promises()
-                                + " of " + names(sync.members().keySet()))
+                        ? "only " + sync.holder() + " can be elected next"
+                        : "the next election needs the promise of " + sync.holder() + ", or of " + sync.promises() + " of " + names(sync.members().keySet()))
                 .orElse("no epoch has been established");
     }
 
@@ -177,14 +168,14 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
 
     @Override
     public Optional<String> endSwitchover(EndSwitchover command) {
-        // What follows a second colon is about the server's inside.
+        // The text after the first colon describes server internals and is omitted.
         String[] detail = command.detail().split(": ", 2);
         return Optional.of("the switchover has " + (command.succeeded() ? "succeeded: " : "failed: ") + detail[0]);
     }
 
     @Override
     public Optional<String> pauseCluster(PauseCluster command) {
-        return Optional.of("the cluster is paused: nobody may let a lease expire or grant one");
+        return Optional.of("the cluster is paused: no lease may expire or be granted");
     }
 
     @Override
@@ -205,12 +196,12 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
 
     @Override
     public Optional<String> removeMember(RemoveMember command) {
-        return Optional.of(command.node() + " is no member any more");
+        return Optional.of(command.node() + " is no longer a member");
     }
 
     @Override
     public Optional<String> changeMember(ChangeMember command) {
-        return Optional.of("an operator gives " + command.change().node() + " another part to play");
+        return Optional.of("an operator changes the role of " + command.change().node());
     }
 
     @Override
@@ -226,25 +217,22 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
 
     @Override
     public Optional<String> releaseCluster(ReleaseCluster command) {
-        return Optional.of("an operator ends the cluster: the data of " + command.holder()
-                + " are to go back to their owner, and nobody else may be given the lease");
+        return Optional.of("an operator detaches the cluster: the data of " + command.holder() + " will be detached, and no other node may be granted the lease");
     }
 
     @Override
     public Optional<String> cancelClusterRelease(CancelClusterRelease command) {
-        return Optional.of("the operator has changed his mind: the cluster goes on");
+        return Optional.of("the operator has cancelled the detach: the cluster continues");
     }
 
     @Override
     public Optional<String> finishClusterRelease(FinishClusterRelease command) {
-        return Optional.of("the server of " + command.holder()
-                + " is down, and nobody will ever hold the lease again: its data may be writable now");
+        return Optional.of("the server of " + command.holder() + " is down, and no node will hold the lease again: its data may now be writable");
     }
 
     @Override
     public Optional<String> replaceDatabase(ReplaceDatabase command) {
-        return Optional.of("the data of " + command.replacement().holder() + " go on in PostgreSQL "
-                + command.replacement().release() + ", which no other node has yet");
+        return Optional.of("the data of " + command.replacement().holder() + " is upgraded to PostgreSQL " + command.replacement().release() + ", which no other node has yet");
     }
 
     @Override
@@ -260,11 +248,11 @@ public record CommandWords(ClusterState before, ClusterState after) implements C
                 : String.join(", ", names.subList(0, last)) + " and " + names.get(last);
     }
 
-    /** Why a grant is right. */
+    /** Describes the evidence that justifies a grant. */
     private record EvidenceWords(NodeId grantee, ClusterState before) implements Evidence.Handler<String> {
         @Override
         public String firstPrimary(Evidence.FirstPrimary evidence) {
-            return "the first primary, nobody can be ahead of it";
+            return "it is the first primary, so no node can be ahead of it";
         }
 
         @Override

@@ -3,8 +3,8 @@ package io.quorate.agent.simulation;
 import java.util.function.Consumer;
 
 /**
- * A client's write that waits for its acknowledgement.
+ * A client write that is waiting for its acknowledgement.
  *
- * @param end told once: true when it is acknowledged, false when nobody can say any more
+ * @param end called once, with true if the write is acknowledged or false if its outcome is unknown
  */
 record Commit(Wal record, Consumer<Boolean> end) {}

@@ -6,8 +6,9 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A piece of code that may stop in its midst, as an operation does that waits for PostgreSQL. It has a thread of its own, of which never
- * more than one runs: either the simulation's or this one, handed over from one to the other. So it is as deterministic as a call.
+ * Code that can suspend itself, like an operation that waits for PostgreSQL. A coroutine has its own thread, but
+ * control passes between that thread and the simulation thread so that only one of them runs at a time. Execution is
+ * therefore as deterministic as a method call.
  */
 final class Coroutine {
     private static final ExecutorService THREADS = Executors.newCachedThreadPool(task -> {
@@ -30,7 +31,7 @@ final class Coroutine {
         this.code = code;
     }
 
-    /** The one whose code calls this. */
+    /** Returns the coroutine that runs the calling code. */
     static Coroutine current() {
         Coroutine current = CURRENT.get();
         if (current == null) {
@@ -43,7 +44,7 @@ final class Coroutine {
         return isOver;
     }
 
-    /** Runs it on, until it stops or ends. */
+    /** Resumes the coroutine and waits until it suspends or finishes. */
     void resume() {
         if (isOver) {
             return;
@@ -59,11 +60,11 @@ final class Coroutine {
             throw found;
         }
         if (failure != null) {
-            throw new AssertionError("an operation ended in " + failure, failure);
+            throw new AssertionError("an operation failed with " + failure, failure);
         }
     }
 
-    /** Its process has died: the code does not go on. */
+    /** Terminates the coroutine because its simulated process has died. */
     void kill() {
         isKilled = true;
         if (hasBegun) {
@@ -73,7 +74,7 @@ final class Coroutine {
         }
     }
 
-    /** Called by its own code: stops until it is resumed. */
+    /** Suspends the coroutine until it is resumed. Only the coroutine's own code may call this method. */
     void stop() {
         if (isKilled) {
             throw new Killed();
@@ -90,7 +91,7 @@ final class Coroutine {
         try {
             code.run();
         } catch (Killed over) {
-            // As a process that is no more: nothing it held is put in order.
+            // As with a killed process, nothing that the code held is cleaned up.
         } catch (Throwable broken) {
             failure = broken;
         } finally {

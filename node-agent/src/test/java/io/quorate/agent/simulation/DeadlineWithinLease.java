@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A writable server's guard ends it before anybody can take the lease away, should no other renewal ever be applied. So a deadline that is too
- * late shows also where nobody is about to take over.
+ * Checks that the guard of a writable server would kill it before the lease can expire, assuming that no further
+ * renewal is applied. This detects a late deadline even when no other node is about to take over.
  */
 final class DeadlineWithinLease implements Invariant {
     private final World world;
@@ -45,8 +45,7 @@ final class DeadlineWithinLease implements Invariant {
         long end = world.events().now() + left;
         long expiry = renewedAt + lease.duration().toNanos();
         if (left > 0 && end > expiry) {
-            throw new Violation(host.id() + " may write for " + (end - expiry) / Dice.MS
-                    + " ms longer than its lease is sure to last: " + lease + "; " + host.guard());
+            throw new Violation(host.id() + " can accept writes for " + (end - expiry) / Dice.MS + " ms beyond the guaranteed end of its lease: " + lease + "; " + host.guard());
         }
     }
 }

@@ -4,7 +4,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Chance, from a seed. Each part of a world has dice of its own: what one part throws does not change what another does. */
+/**
+ * A seeded source of random values. Each part of the simulation has its own instance, so that the values drawn by one
+ * part do not affect another.
+ */
 final class Dice {
     static final long MS = 1_000_000;
 
@@ -26,7 +29,7 @@ final class Dice {
         return random.nextDouble() < probability;
     }
 
-    /** Both included. */
+    /** Returns a random integer between the two bounds, inclusive. */
     int between(int least, int most) {
         return random.nextInt(least, most + 1);
     }
@@ -35,12 +38,12 @@ final class Dice {
         return least + random.nextDouble() * (most - least);
     }
 
-    /** Nanoseconds of so many milliseconds, with fractions. */
+    /** Returns a random duration in nanoseconds. The bounds are in milliseconds. */
     long millis(double least, double most) {
         return (long) (between(least, most) * MS);
     }
 
-    /** As {@link #millis}, but once in a while ten times as much. */
+    /** Returns a random duration like {@link #millis}, but occasionally one of up to ten times the upper bound. */
     long usuallyMillis(double least, double most) {
         return happens(0.03) ? millis(most, most * 10) : millis(least, most);
     }

@@ -7,41 +7,44 @@ import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
-/** A data directory: what is left of a PostgreSQL when none of its processes is. */
+/** A simulated data directory: the state of a PostgreSQL server that outlives its processes. */
 final class Disk {
     DataDirectory directory = DataDirectory.EMPTY;
     Optional<Long> systemIdentifier = Optional.empty();
     Optional<Incarnation> incarnation = Optional.empty();
 
-    /** Written; the last records may not have been flushed. */
+    /** The written WAL. The last records may not be flushed yet. */
     Wal wal = Wal.EMPTY;
 
-    /** So many records survive a loss of power. */
+    /** The number of records that survive a power loss. */
     int flushed;
 
-    /** What stands there is a part of a copy, whatever anybody has marked. */
+    /** True if the directory really contains an incomplete copy, whether or not it is marked as such. */
     boolean isHalfCopied;
 
-    /** What an agent is doing to it, where that takes its time. */
+    /** The long-running operation that an agent is performing on the directory, if any. */
     String workedOn = "";
 
-    /** Where the WAL ended when a server was last shut down in order; empty once one has been started again. */
+    /** The end of the WAL at the last clean shutdown. Empty after the server has been started again. */
     Optional<WalPosition> shutDownAt = Optional.empty();
 
-    /** It was a primary that was shut down. */
+    /** True if the server was a primary when it was shut down. */
     boolean wasPrimary;
 
     boolean fenceStands;
 
-    /** Neither of its two parts is there, whatever anybody says. With one of them a server comes up in recovery or not at all. */
+    /**
+     * True if both parts of the fence are really missing, whatever is reported. If either part exists, the server
+     * starts in recovery or does not start.
+     */
     boolean isWithoutFence;
 
     PromiseInMemory promise = PromiseInMemory.NONE;
 
-    /** Of the primacy that the server belongs to. */
+    /** The epoch of the primary that this server belongs to. */
     Epoch epoch = Epoch.NONE;
 
-    /** Of a directory whose content is new. */
+    /** Assigns a new incarnation after the content of the directory has been replaced. */
     void incarnatedAs(long number) {
         incarnation = Optional.of(new Incarnation(String.format("%016x", number)));
     }
@@ -50,7 +53,7 @@ final class Disk {
         flushed = wal.length();
     }
 
-    /** What nobody can lose by a crash, and nobody else has got more of. */
+    /** Returns the flushed WAL. It survives a crash, and no other node has received more of it. */
     Wal flushedWal() {
         return wal.first(flushed);
     }
@@ -62,12 +65,12 @@ final class Disk {
         flush();
     }
 
-    /** What was written and not flushed is gone. */
+    /** Discards the WAL that was written but not flushed. */
     void losePower() {
         wal = flushedWal();
     }
 
-    /** Somebody replaces the disk. */
+    /** Simulates replacing the disk with an empty one. */
     void lose() {
         directory = DataDirectory.EMPTY;
         isHalfCopied = false;
@@ -82,7 +85,7 @@ final class Disk {
         epoch = Epoch.NONE;
     }
 
-    /** Somebody puts a copy of another's in its place, by hand. */
+    /** Simulates an operator who manually replaces the directory with a copy from another node. */
     void restore(Disk from, long incarnationNumber) {
         if (from != this) {
             copy(from, incarnationNumber);
@@ -91,7 +94,7 @@ final class Disk {
         }
     }
 
-    /** The content of another's, in its place. */
+    /** Replaces the content with that of another data directory. */
     void copy(Disk from, long incarnationNumber) {
         directory = DataDirectory.PRESENT;
         isHalfCopied = false;

@@ -13,9 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** As {@link SeededBug}, with eager failover. What the state machine judges cannot be got wrong from here: the model has those mistakes. */
+/**
+ * Seeded bugs like those of {@link SeededBug}, for eager failover. Bugs in the checks of the state machine cannot be
+ * injected here; the model covers those.
+ */
 public enum EagerBug implements Parts.Eager {
-    /** In a later doubt a standby tells the position of an earlier one. */
+    /** During a later suspicion, a standby reports the position that it promised in an earlier one. */
     OLD_PROMISE_COUNTS_AGAIN {
         @Override
         public PostgresServer server(Host host, PostgresServer real) {
@@ -32,7 +35,7 @@ public enum EagerBug implements Parts.Eager {
         }
     },
 
-    /** A standby goes back to the holder a moment after it has promised, whatever the log says. */
+    /** A standby reconnects to the lease holder shortly after its promise, regardless of the Raft log. */
     PROMISE_TAKEN_BACK_EARLY {
         @Override
         public PostgresServer server(Host host, PostgresServer real) {
@@ -49,7 +52,7 @@ public enum EagerBug implements Parts.Eager {
         }
     },
 
-    /** Clients that were kept out get in again before the standbys have confirmed the commits that were waiting. */
+    /** Rejected clients can connect again before the standbys have confirmed the waiting commits. */
     LET_IN_AGAIN_UNCONFIRMED {
         @Override
         public PostgresServer server(Host host, PostgresServer real) {

@@ -2,7 +2,10 @@ package io.quorate.agent.simulation;
 
 import java.util.PriorityQueue;
 
-/** The time of a whole simulated world in nanoseconds, and what is due in it. What is due at the same time happens in the order of asking. */
+/**
+ * The simulated time in nanoseconds and the queue of scheduled events. Events that are due at the same time run in the
+ * order in which they were scheduled.
+ */
 final class Events {
     private final PriorityQueue<Due> waiting = new PriorityQueue<>();
     private long now;
@@ -12,7 +15,7 @@ final class Events {
         return now;
     }
 
-    /** How many events there have been, and will be. */
+    /** Returns the number of events scheduled so far, including pending ones. */
     long asked() {
         return number;
     }
@@ -21,7 +24,7 @@ final class Events {
         waiting.add(new Due(now + Math.max(0, nanos), number++, event));
     }
 
-    /** Lets the next event happen; false when none is due by then. */
+    /** Runs the next event. Returns false if no event is due by the given time. */
     boolean next(long until) {
         Due due = waiting.peek();
         if (due == null || due.at() > until) {

@@ -4,12 +4,12 @@ import io.quorate.consensus.model.NodeId;
 import java.util.Locale;
 
 /**
- * Something that goes wrong in a life, and comes right again later.
+ * A fault that is injected during a simulation run and repaired later.
  *
- * @param lasts nanoseconds until it is over
- * @param meetsPrimary it meets whoever is primary then, if somebody is
- * @param number of the host that it meets otherwise
- * @param other of another host, where there are two
+ * @param lasts the duration in nanoseconds
+ * @param meetsPrimary true if the fault targets the current primary, provided that there is one
+ * @param number the index of the host that is targeted otherwise
+ * @param other the index of the second host, for faults that involve two
  */
 record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number, int other) {
     enum Kind {
@@ -41,15 +41,18 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
         POSTGRES_IS_SLOW,
         /** The guards need longer to kill PostgreSQL. Lasts four times as long as other faults. */
         GUARDS_ARE_SLOW,
-        /** Until a moment after the next doubt: a renewal and the promises race. */
+        /** Isolates the host until shortly after the next suspicion, so that a renewal races with the promises. */
         IS_CUT_OFF_UNTIL_DOUBTED,
-        /** The same, and its agent stands still for as long as the fault lasts: standbys could stream again in the doubt. */
+        /**
+         * Isolates the host in the same way and also freezes its agent for the duration of the fault, so that standbys
+         * could resume streaming during the suspicion.
+         */
         SEEMS_LOST,
         IS_DOUBTED_FOR_NOTHING,
         REPORTS_ARE_LOST,
         CONFIRMS_LATE;
 
-        /** Drawn only in lives with eager failover. */
+        /** Returns true if the fault is drawn only in runs with eager failover. */
         boolean isEager() {
             return compareTo(IS_CUT_OFF_UNTIL_DOUBTED) >= 0;
         }
@@ -59,7 +62,7 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
             return this == POSTGRES_IS_SLOW || this == GUARDS_ARE_SLOW;
         }
 
-        /** Where it meets the primary it says nothing: a standby's it has to be. */
+        /** Returns true if the fault must target a standby, because it is meaningless on the primary. */
         boolean isOfStandbys() {
             return this == STREAMS_SLOWLY
                     || this == REPLAYS_SLOWLY
@@ -70,9 +73,11 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
     }
 
     /**
-     * @param at nanoseconds since the beginning of the life
-     * @param moment the next of these from then on, if there is one
-     * @param delay nanoseconds after that
+     * The time at which a fault starts.
+     *
+     * @param at nanoseconds since the start of the run
+     * @param moment the kind of event to wait for after that time, if any
+     * @param delay nanoseconds between that event and the fault
      */
     record When(long at, Moment moment, long delay) {
         static When at(long nanos) {
@@ -92,7 +97,7 @@ record Fault(Kind kind, When when, long lasts, boolean meetsPrimary, int number,
         return name.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
 
-    /** What it comes to, when it meets this node. */
+    /** Describes the fault as injected on the given node. */
     String at(NodeId node) {
         return node + ": " + text(kind) + String.format(", for %.3f s", lasts / 1e9);
     }

@@ -5,7 +5,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Draws the faults of a life: which kinds there are, how often and for how long, is drawn before. So calm lives come out, and wild ones. */
+/**
+ * Draws the faults of a simulation run. The kinds, the frequency and the duration of faults are drawn first, which
+ * produces both calm and turbulent runs.
+ */
 final class FaultPlan {
     private static final List<Double> LONGEST_MILLIS = List.of(500.0, 1_500.0, 5_000.0, 20_000.0);
 
@@ -39,7 +42,11 @@ final class FaultPlan {
         this.all = List.copyOf(all);
     }
 
-    /** @param nanos from the first that may happen to the last */
+    /**
+     * Draws the faults for a period.
+     *
+     * @param nanos the time between the earliest and the latest possible fault
+     */
     List<Fault> draw(long from, long nanos) {
         List<Fault> faults = new ArrayList<>();
         List<Fault.Kind> kinds = drawn(all);
@@ -69,7 +76,10 @@ final class FaultPlan {
         return kinds;
     }
 
-    /** Without them the primary would stay where it is in most lives, and what goes wrong in a change would not be met. */
+    /**
+     * Adds faults that move the primary. Without them the primary would not change in most runs, and bugs in a change
+     * of primary would go undetected.
+     */
     private void addMoves(List<Fault> faults, long from, long nanos) {
         List<Fault.Kind> kinds = drawn(MOVES);
         int count = kinds.isEmpty() ? 0 : dice.between(0, 6);
@@ -86,7 +96,7 @@ final class FaultPlan {
         }
     }
 
-    /** The primary is out of reach for about as long as it is given, several times in one epoch. */
+    /** Adds faults that make the primary unreachable for about as long as is tolerated, several times in one epoch. */
     private void addAlarms(List<Fault> faults, long from, long nanos) {
         for (int i = dice.between(0, 5); i > 0; i--) {
             Fault.When when = Fault.When.at(from + dice.millis(0, nanos / (double) Dice.MS));

@@ -5,7 +5,7 @@ import io.quorate.agent.observation.GuardView;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The same guard. A seeded bug changes one of its calls. */
+/** Delegates to a guard. A seeded bug overrides one of the methods. */
 public class GuardWrapper implements LeaseGuard {
     private final LeaseGuard real;
 

@@ -4,7 +4,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
-/** A machine: its clocks, its disk, its PostgreSQL, its guards, and an agent that a service manager starts again. */
+/** A simulated host with its clocks, disk, PostgreSQL server, guards, and an agent that a service manager restarts. */
 final class Host {
     private static final double RESTART_LEAST = 1000;
     private static final double RESTART_MOST = 4000;
@@ -77,7 +77,7 @@ final class Host {
         return isSuspended;
     }
 
-    /** It was suspended until a moment ago: its guard may not have had its turn yet. */
+    /** Returns true if the host is suspended or resumed so recently that its guard may not have run yet. */
     boolean isWakingUp() {
         return isSuspended || world.events().now() - resumedAt < 500 * Dice.MS + guard.longestDelay();
     }
@@ -99,7 +99,7 @@ final class Host {
         areReportsLost = areLost;
     }
 
-    /** Nanoseconds that the confirmations of its standby are under way, at least. */
+    /** Returns the minimum delay, in nanoseconds, of the confirmations that the standby on this host sends. */
     long confirmationDelay() {
         return confirmationDelay;
     }
@@ -120,7 +120,7 @@ final class Host {
         next.start();
     }
 
-    /** Also when it leaves by itself: the service manager starts another. */
+    /** Kills the agent, after which the service manager starts a new one. Also used when the agent exits on its own. */
     void killAgent() {
         if (agent.isPresent()) {
             double slow = dice.happens(0.2) ? 4 : 1;
@@ -137,7 +137,7 @@ final class Host {
         });
     }
 
-    /** By a polite signal. */
+    /** Restarts the agent with a graceful shutdown. */
     void restartAgent(long away) {
         agent.ifPresent(leaving -> leaving.leave(() -> {
             if (agent.equals(Optional.of(leaving))) {
@@ -146,9 +146,9 @@ final class Host {
         }));
     }
 
-    /** The agent has decided to leave. */
+    /** Handles an agent that has decided to exit. */
     void left(SimAgent leaving, String reason) {
-        world.tell(id + "'s agent leaves: " + reason);
+        world.tell(id + "'s agent exits: " + reason);
         leaving.process().after(0, () -> {
             if (agent.equals(Optional.of(leaving))) {
                 killAgent();
@@ -177,7 +177,7 @@ final class Host {
         }
     }
 
-    /** Everything dies at once; what was not flushed is gone. */
+    /** Kills all processes at once and discards unflushed data. */
     void powerOff() {
         if (!isOff) {
             resume();

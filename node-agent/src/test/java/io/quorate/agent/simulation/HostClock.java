@@ -3,7 +3,10 @@ package io.quorate.agent.simulation;
 import io.quorate.agent.os.BootClock;
 import java.time.Duration;
 
-/** A machine's clocks. Both run a little too fast or too slow; while the machine is suspended only that of boot time goes on. */
+/**
+ * The clocks of a simulated host. Both run slightly fast or slow. While the host is suspended, only the boot time
+ * advances.
+ */
 public final class HostClock implements BootClock {
     private static final long TICK_NANOS = 10_000_000;
 
@@ -15,7 +18,11 @@ public final class HostClock implements BootClock {
     private long suspendedSince = -1;
     private long wallOffset;
 
-    /** @param rate how many of its seconds pass in one second */
+    /**
+     * Creates the clocks of a host.
+     *
+     * @param rate the number of clock seconds that pass per simulated second
+     */
     HostClock(Events events, Parts parts, long bootedAt, double rate) {
         this.events = events;
         this.parts = parts;
@@ -23,18 +30,22 @@ public final class HostClock implements BootClock {
         this.rate = rate;
     }
 
-    /** As /proc/uptime tells it: 10 ms fine, rounded down. */
+    /** Returns the boot time as /proc/uptime reports it: rounded down to 10 ms. */
     @Override
     public Duration now() {
         return Duration.ofNanos(parts.readTime(this) / TICK_NANOS * TICK_NANOS);
     }
 
-    /** What somebody has set it to; nothing of ours looks at it. */
+    /** Returns the wall clock time, which can be set arbitrarily. The product does not read it. */
     long wallNanos() {
         return bootNanos() + wallOffset;
     }
 
-    /** @param offset nanoseconds by which it is ahead of the other clocks */
+    /**
+     * Sets the wall clock.
+     *
+     * @param offset nanoseconds by which the wall clock is ahead of the other clocks
+     */
     void setWall(long offset) {
         wallOffset = offset;
     }
@@ -57,7 +68,7 @@ public final class HostClock implements BootClock {
         suspendedSince = -1;
     }
 
-    /** Nanoseconds of the world until this boot time; none when it has passed. */
+    /** Returns the simulated nanoseconds until the given boot time, or 0 if that time has passed. */
     long until(Duration bootTime) {
         return Math.max(0, (long) ((bootTime.toNanos() - parts.readTime(this)) / rate));
     }

@@ -4,30 +4,30 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 
-/** Something that holds whatever happens. Each method throws a {@link Violation} where it does not. */
+/** A property that must hold under all faults. Each method throws a {@link Violation} if the property is violated. */
 interface Invariant {
-    /** Asked after every event. */
+    /** Checks the invariant after every event. */
     default void holds() {}
 
     default void promotionCalled(NodeId node, Epoch epoch) {}
 
     default void becameWritable(SimPostgres primary) {}
 
-    /** Clients get in, also those of a standby. */
+    /** Called when a server, including a standby, starts to accept connections. */
     default void admitted(SimPostgres server) {}
 
-    /** A client asks for a write; nothing is said of its end yet. */
+    /** Called when a client starts a write, before the outcome is known. */
     default void begun(SimPostgres primary, Wal write) {}
 
-    /** A client was told that this write is safe. */
+    /** Called when a write was acknowledged to a client. */
     default void acknowledged(SimPostgres primary, Wal write) {}
 
-    /** A client has given up waiting for this write, which is there for all to see. */
+    /** Called when a client stops waiting for a write, which makes the write visible to all sessions. */
     default void cancelled(Wal write) {}
 
-    /** A client has read everything up to here. */
+    /** Called when a client has read all writes up to the given position. */
     default void read(SimPostgres primary, Wal upTo) {}
 
-    /** A command was applied, and not refused. */
+    /** Called when a command was applied without being rejected. */
     default void committed(ClusterCommand command) {}
 }

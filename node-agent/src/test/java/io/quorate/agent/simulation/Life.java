@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** The life of a cluster: it is founded, things go wrong, and in the end everything is mended and it has to recover by itself. */
+/**
+ * One simulation run: a cluster is created, faults are injected, and finally all faults are repaired and the cluster
+ * must recover on its own.
+ */
 final class Life {
     private static final long SECOND = 1000 * Dice.MS;
     private static final long FOUNDING = 60 * SECOND;
@@ -28,10 +31,10 @@ final class Life {
     private Optional<Narrator> narrator = Optional.empty();
 
     /**
-     * What a life came to.
+     * The result of a run.
      *
-     * @param epochs how many there were, the first included
-     * @param violation of a promise, told at length
+     * @param epochs the number of epochs, including the first
+     * @param violation a detailed description of the violated invariant, if any
      */
     record End(
             long seed,
@@ -54,17 +57,17 @@ final class Life {
         this.plan = new FaultPlan(dice.split(), sort.nodes(), parts.faults(), parts.isEager());
     }
 
-    /** With the faults that the seed draws. */
+    /** Runs a simulation with the faults drawn from the seed. */
     static End of(long seed, Parts parts) {
         return new Life(seed, parts).run(Optional.empty());
     }
 
-    /** With these faults in their place. */
+    /** Runs a simulation with the given faults instead of the drawn ones. */
     static End of(long seed, Parts parts, List<Fault> faults) {
         return new Life(seed, parts).run(Optional.of(faults));
     }
 
-    /** What happened in it, line by line; its agents are the real ones. */
+    /** Returns the line-by-line trace of a run whose agents have no seeded bug. */
     static String told(long seed, List<Fault> faults) {
         return told(seed, faults, Parts.REAL);
     }
@@ -74,7 +77,7 @@ final class Life {
         Life life = new Life(seed, notes);
         try (Narrator narrator = new Narrator(life.world, notes)) {
             life.narrator = Optional.of(narrator);
-            String end = life.run(Optional.of(faults)).violation().orElse("no promise was broken");
+            String end = life.run(Optional.of(faults)).violation().orElse("no invariant was violated");
             return narrator.text() + "\n" + end.lines().findFirst().orElse("");
         }
     }
@@ -84,7 +87,7 @@ final class Life {
         try {
             live(given);
         } catch (Violation found) {
-            violation = Optional.of(found.getMessage() + "\n\nwhat there is:\n" + world);
+            violation = Optional.of(found.getMessage() + "\n\ncurrent state:\n" + world);
         }
         world.hosts().forEach(host -> host.agent().ifPresent(SimAgent::kill));
         return new End(
@@ -104,7 +107,7 @@ final class Life {
             nemesis.use(world.parts().format());
         }
         if (!passUntilWhole(FOUNDING)) {
-            throw new Violation("the cluster was not founded within 60 s");
+            throw new Violation("the cluster was not created within 60 s");
         }
         narrator.ifPresent(Narrator::begin);
         clients.begin(CLIENTS);
@@ -126,7 +129,7 @@ final class Life {
         pass(world.events().now() + 3 * SECOND);
     }
 
-    /** Before anything goes wrong, or in the midst of it. */
+    /** Schedules the upgrade of the Raft log format, either before the first fault or while faults are injected. */
     private void useFormat() {
         int format = world.parts().format();
         if (format > ClusterState.FIRST_FORMAT_VERSION) {
@@ -162,11 +165,14 @@ final class Life {
 
     private void requireFewEvents() {
         if (world.events().asked() > MOST_EVENTS) {
-            throw new Violation("events without end");
+            throw new Violation("the run exceeded the maximum number of events");
         }
     }
 
-    /** Somebody serves clients, all others stream from him, and all of them are counted on. */
+    /**
+     * Returns true if a primary serves clients, all other servers stream from it, and all expected standbys are
+     * synchronous.
+     */
     static boolean isWhole(World world) {
         ClusterState state = world.newest();
         Optional<SimPostgres> primary =

@@ -4,7 +4,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Runs many lives one after the other, counts, and tells of the first in which a promise was broken. */
+/**
+ * Executes many simulation runs in sequence, collects statistics, and reports the first run that violates an invariant.
+ */
 final class Lives {
     private final Parts parts;
     private final long begun = System.nanoTime();
@@ -48,11 +50,7 @@ final class Lives {
 
     private String report(Life.End end) {
         String faults = end.faults().stream().map(Fault::toString).collect(Collectors.joining("\n"));
-        return "seed " + end.seed() + ": " + end.violation().orElseThrow()
-                + "\n\nthe faults without which it does not happen:\n" + faults
-                + "\n\nwhat happened last:\n" + Life.told(end.seed(), end.faults(), parts)
-                + "\n\nagain, with all faults: mvn -pl node-agent -am test -Dtest=SimulationTest -Dsimulation.seed="
-                + end.seed() + " -Dsimulation.seeds=1 -Dsurefire.failIfNoSpecifiedTests=false";
+        return "seed " + end.seed() + ": " + end.violation().orElseThrow() + "\n\nfaults needed to reproduce the violation:\n" + faults + "\n\nlast events:\n" + Life.told(end.seed(), end.faults(), parts) + "\n\nto repeat the run with all faults: mvn -pl node-agent -am test -Dtest=SimulationTest -Dsimulation.seed=" + end.seed() + " -Dsimulation.seeds=1 -Dsurefire.failIfNoSpecifiedTests=false";
     }
 
     private long elapsed() {
@@ -66,7 +64,7 @@ final class Lives {
                 List.of(lives, seconds, lives / seconds * 60, events / seconds, epochs, writes, acknowledged);
         return String.format(
                         Locale.ROOT,
-                        "%d lives in %.1f s (%.0f a minute, %.0f events a second), %d epochs, %d writes, %d acknowledged",
+                        "%d runs in %.1f s (%.0f per minute, %.0f events per second), %d epochs, %d writes, %d acknowledged",
                         figures.toArray())
                 + (parts.isEager() ? "; " + doubts : "");
     }

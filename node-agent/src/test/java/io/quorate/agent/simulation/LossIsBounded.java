@@ -13,9 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * With async a failover loses no more than the setting allows, counted from the end of the WAL that the primary had told of last, and
- * what it wrote after that. A machine that wakes up may acknowledge in a former epoch until its guard has had its turn: nothing of that
- * is promised.
+ * Checks that an asynchronous failover loses no more than the configured limit, measured from the last WAL position
+ * that the primary reported, plus what the primary wrote after that report. A host that resumes from suspension may
+ * acknowledge writes in a former epoch until its guard has run; there is no guarantee for those writes.
  */
 final class LossIsBounded implements Invariant {
     private final World world;
@@ -51,7 +51,7 @@ final class LossIsBounded implements Invariant {
         grantsSince = 0;
     }
 
-    /** Later it tells of its own WAL. */
+    /** Checks the loss at the time of promotion, because afterwards the node reports positions in its own WAL. */
     @Override
     public void promotionCalled(NodeId node, Epoch epoch) {
         newest = epoch.number();
@@ -66,8 +66,7 @@ final class LossIsBounded implements Invariant {
                 continue;
             }
             if (Wal.lsn(write.length()).value() + allowed <= told) {
-                throw new Violation(server.node + " is promoted and has lost " + write + " of epoch " + write.epoch()
-                        + ", more than " + allowed + " bytes before what was told last: " + server);
+                throw new Violation(server.node + " is promoted and has lost " + write + " of epoch " + write.epoch() + ", more than " + allowed + " bytes before the last reported position: " + server);
             }
             writes.remove(write);
         }

@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-/** What a fault may wait for: most mistakes show only when something goes wrong in the midst of a change. */
+/** An event that a fault can wait for. Most bugs appear only when a fault occurs in the middle of a transition. */
 enum Moment {
     ANY,
     GRANT,

@@ -7,7 +7,7 @@ import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** Tells of each {@link Moment} when it has come. */
+/** Notifies a listener whenever a {@link Moment} occurs. */
 final class Moments implements Invariant {
     private final Consumer<Moment> listener;
     private Duration lasts = Duration.ZERO;
@@ -56,7 +56,10 @@ final class Moments implements Invariant {
         }
     }
 
-    /** Of those that name their duration only a change is of interest: a restart, and the return from it. */
+    /**
+     * Reports a renewal with an explicit duration only if the duration has changed, which happens at the start and at
+     * the end of an agent restart.
+     */
     private void renewed(Duration duration) {
         if (!duration.equals(lasts)) {
             lasts = duration;

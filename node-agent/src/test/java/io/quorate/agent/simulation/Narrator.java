@@ -2,7 +2,10 @@ package io.quorate.agent.simulation;
 
 import java.util.List;
 
-/** Tells of a life what a {@link Story} tells: what went wrong, what was decided and by which rule, and what became of each server. */
+/**
+ * Records the same kind of trace for a random run as a {@link Story} does: the faults, the decisions with their rules,
+ * and the state changes of each server.
+ */
 final class Narrator implements AutoCloseable {
     private static final int KEPT_LINES = 120;
 
@@ -10,7 +13,11 @@ final class Narrator implements AutoCloseable {
     private final Onlooker onlooker;
     private final RuleEar ear;
 
-    /** @param notes of the world's agents */
+    /**
+     * Creates a recorder for the given simulation.
+     *
+     * @param notes the operations of the simulated agents
+     */
     Narrator(World world, OperationNotes notes) {
         telling = new Telling(world.events());
         onlooker = new Onlooker(world, telling, notes);
@@ -22,20 +29,20 @@ final class Narrator implements AutoCloseable {
         });
     }
 
-    /** The trouble begins: times count from here. */
+    /** Marks the start of the fault period. Times in the trace are relative to this point. */
     void begin() {
         telling.begin();
         onlooker.begin();
     }
 
-    /** After an event. */
+    /** Records the changes caused by the last event. */
     void look() {
         if (telling.hasBegun()) {
             onlooker.look();
         }
     }
 
-    /** The last of it. */
+    /** Returns the last lines of the trace. */
     String text() {
         List<String> lines = telling.text().lines().toList();
         return String.join("\n", lines.subList(Math.max(0, lines.size() - KEPT_LINES), lines.size()));

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Does what a plan of {@link Fault}s says, and makes up for it. */
+/** Injects the planned {@link Fault}s and repairs them later. */
 final class Nemesis {
     private final World world;
     private final List<Host> hosts;
@@ -142,7 +142,7 @@ final class Nemesis {
                 replaceDisk(host, () -> server.disk.restore(copied, world.nextIncarnation(host.id())));
             }
             case STARTED_BY_HAND -> startByHand(host);
-            default -> throw new IllegalArgumentException("nobody knows how to do this: " + fault);
+            default -> throw new IllegalArgumentException("unsupported fault: " + fault);
         }
     }
 
@@ -184,8 +184,9 @@ final class Nemesis {
     }
 
     /**
-     * A standby's, of which the others are whole: what the last holder of the lease has acknowledged alone, or both have, is lost with the
-     * disks, and only people can decide then.
+     * Replaces the disk of a standby, and only if the other disks are intact. Otherwise the writes that only the last
+     * lease holder has, or that only both nodes have, would be lost with the disks, and an operator would have to
+     * decide.
      */
     private void replaceDisk(Host host, Runnable replacement) {
         ClusterState state = world.newest();
@@ -226,7 +227,7 @@ final class Nemesis {
         submit(new BeginSwitchover(state.lastSwitchoverId() + 1, Switchover.Kind.SWITCHOVER, from, to.id(), "a test"));
     }
 
-    /** Until it is so: who leads may have lost that. */
+    /** Proposes the format until it is in effect, because the Raft leader may lose the proposal. */
     void use(int format) {
         if (world.newest().formatVersion() < format) {
             submit(new UseFormat(format));
@@ -238,9 +239,9 @@ final class Nemesis {
         world.raft().leader().ifPresent(leader -> world.host(leader).raft().propose(command, outcome -> {}));
     }
 
-    /** All that can be mended is; the cluster has to come back by itself. */
+    /** Repairs all faults that can be repaired. The cluster must then recover on its own. */
     void heal() {
-        world.tell("all is mended");
+        world.tell("all faults are repaired");
         isOver = true;
         world.network().heal();
         world.endErrors();

@@ -4,7 +4,7 @@ import io.quorate.consensus.model.NodeId;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Who can send to whom, and how long it takes. A cut has a direction: what it stops may still come the other way. */
+/** Simulates which nodes can reach each other, and with what latency. A cut affects only one direction of a link. */
 final class Network {
     private final Events events;
     private final Dice dice;
@@ -16,7 +16,7 @@ final class Network {
         this.dice = dice;
     }
 
-    /** From one to another, in this direction. */
+    /** A directed link between two nodes. */
     record Link(NodeId from, NodeId to) {}
 
     void cut(NodeId from, NodeId to) {
@@ -28,7 +28,11 @@ final class Network {
         slowest = 4;
     }
 
-    /** @param millis the longest that a message usually takes */
+    /**
+     * Increases the latency.
+     *
+     * @param millis the usual maximum latency of a message
+     */
     void slowDown(double millis) {
         slowest = millis;
     }
@@ -37,21 +41,24 @@ final class Network {
         return cuts.isEmpty() || from.equals(to) || !cuts.contains(new Link(from, to));
     }
 
-    /** Question and answer get through. */
+    /** Returns true if both a request and its response can be delivered. */
     boolean isOpenBothWays(NodeId one, NodeId other) {
         return isOpen(one, other) && isOpen(other, one);
     }
 
-    /** A message: arrives after a while, unless it is cut off when it is sent or when it would arrive. */
+    /**
+     * Sends a message. It arrives after a delay, unless the link is cut when the message is sent or when it would
+     * arrive.
+     */
     void send(NodeId from, NodeId to, Runnable arrival) {
         long unused = sendInOrder(0, from, to, arrival);
     }
 
     /**
-     * The same, on a connection.
+     * Sends a message on a connection that preserves order.
      *
-     * @param before when the message before it arrives
-     * @return when this one does
+     * @param before the arrival time of the previous message
+     * @return the arrival time of this message
      */
     long sendInOrder(long before, NodeId from, NodeId to, Runnable arrival) {
         if (!isOpen(from, to)) {

@@ -6,7 +6,10 @@ import io.quorate.consensus.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a client was told is safe is there on every later primary, from the moment it is promoted. Not with async, which does not promise it. */
+/**
+ * Checks that every acknowledged write exists on every later primary from the moment of its promotion. Does not apply
+ * to asynchronous replication, which gives no such guarantee.
+ */
 final class NothingAcknowledgedLost implements Invariant {
     private final World world;
     private final List<Wal> writes = new ArrayList<>();

@@ -9,13 +9,19 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 
-/** What somebody has read on a primary is there on every later one, unless it was a write whose client had given up waiting. */
+/**
+ * Checks that everything a client has read on a primary exists on every later primary, except for writes whose client
+ * had stopped waiting.
+ */
 final class NothingSeenLost implements Invariant {
     private final World world;
     private final Set<Wal> cancelled = Collections.newSetFromMap(new IdentityHashMap<>());
     private Wal seen = Wal.EMPTY;
 
-    /** On primaries whose doubted lease has ended: it may be less than others have seen, and must not be lost either. */
+    /**
+     * The reads on primaries whose lease ended during a suspicion. They may be behind what other clients have read, and
+     * must not be lost either.
+     */
     private final List<Wal> seenLate = new ArrayList<>();
 
     NothingSeenLost(World world) {
@@ -62,8 +68,7 @@ final class NothingSeenLost implements Invariant {
     private void require(SimPostgres server, Wal seen) {
         boolean isPromised = world.newest().settings().durability() != Durability.ASYNC;
         if (isPromised && !seen.isBeginningOf(server.disk.wal)) {
-            throw new Violation(server.node + " is primary and has lost " + seen + " of epoch " + seen.epoch()
-                    + ", which was seen: " + server);
+            throw new Violation(server.node + " is primary and has lost " + seen + " of epoch " + seen.epoch() + ", which a client has read: " + server);
         }
     }
 }

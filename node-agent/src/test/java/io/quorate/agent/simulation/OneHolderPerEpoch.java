@@ -6,7 +6,7 @@ import io.quorate.consensus.model.NodeId;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Epochs only grow, and each has one holder. */
+/** Checks that epochs never decrease and that each epoch has one lease holder. */
 final class OneHolderPerEpoch implements Invariant {
     private final World world;
     private final Map<Long, NodeId> holders = new HashMap<>();

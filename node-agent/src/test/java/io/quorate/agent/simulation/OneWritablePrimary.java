@@ -3,8 +3,8 @@ package io.quorate.agent.simulation;
 import java.util.List;
 
 /**
- * At most one server accepts writes. Not promised of a machine that was suspended as a whole, until its guard has had its turn; nor, with eager
- * failover, of a primary whose doubted lease would not have run out yet: see {@link Overlaps}.
+ * Checks that at most one server accepts writes. There are two exceptions: a host that was suspended, until its guard
+ * has run; and, with eager failover, a suspected primary whose lease would not have expired yet (see {@link Overlaps}).
  */
 final class OneWritablePrimary implements Invariant {
     private final World world;

@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Looks at a whole world after every event and tells what has changed, as far as a reader of a story wants to know. */
+/** Observes the simulation after every event and traces the changes that are relevant to the reader of a scenario. */
 final class Onlooker {
     private final World world;
     private final Telling telling;
@@ -20,7 +20,11 @@ final class Onlooker {
     private Optional<NodeId> leader = Optional.empty();
     private ClusterState state;
 
-    /** @param guardEnds how often a guard has ended the server */
+    /**
+     * The observed state of a host.
+     *
+     * @param guardEnds the number of times that a guard has killed the server
+     */
     private record Seen(
             ServerProcess process,
             Optional<NodeId> upstream,
@@ -57,7 +61,7 @@ final class Onlooker {
         this.state = world.newest();
     }
 
-    /** What there is now is known: only what changes from here on is told. */
+    /** Records the current state as the baseline. Only later changes are traced. */
     void begin() {
         notes.drain();
         notes.settle();
@@ -65,41 +69,41 @@ final class Onlooker {
         world.hosts().forEach(host -> seen.put(host.id(), Seen.of(host)));
     }
 
-    /** A command was applied: tells of it at once, and then what it makes others do. */
+    /** Traces an applied command immediately, so that it appears before its effects. */
     void committed(ClusterCommand command) {
         ClusterState before = state;
         state = world.newest();
         CommandWords.of(before, state, command).ifPresent(text -> telling.tell("log", text));
     }
 
-    /** After an event. */
+    /** Traces the changes caused by the last event. */
     void look() {
         notes.drain().forEach(this::tell);
         world.hosts().forEach(this::compare);
         notes.settle();
         if (world.raft().leader().isPresent() && !world.raft().leader().equals(leader)) {
             leader = world.raft().leader();
-            telling.tell("log", leader.get() + " leads the log now: its agent coordinates");
+            telling.tell("log", leader.get() + " becomes the Raft leader; its agent is now the coordinator");
         }
     }
 
     private void tell(Note note) {
         String from = note.from().map(NodeId::name).orElse("");
         String what = switch (note.operation()) {
-            case INITIALISE -> "the making of a new database system";
+            case INITIALISE -> "the initialization of a new database system";
             case CLONE -> "the clone of " + from;
             case REWIND -> "the rewind to " + from + "'s history";
             case PROMOTE, STOP, END, FAULT -> note.operation().toString();
         };
         if (note.isDone().isEmpty()) {
-            String marked = " begins: until it has ended the data directory is marked and nobody starts it";
+            String marked = " starts; until it finishes, the data directory is marked as incomplete and PostgreSQL is not started";
             telling.tell(note.node().name(), what + marked + given(note));
         } else {
             telling.tell(note.node().name(), what + (note.isDone().get() ? " is complete" : " has failed"));
         }
     }
 
-    /** What a rewind discards. */
+    /** Describes the writes that a rewind discards. */
     private String given(Note note) {
         if (note.operation() != Operation.REWIND) {
             return "";
@@ -108,7 +112,7 @@ final class Onlooker {
         Wal shared = own.sharedWith(world.postgres(note.from().orElseThrow()).orElseThrow().disk.wal);
         long writes =
                 own.beyond(shared).stream().filter(each -> each.write() != 0).count();
-        return "; it gives up " + writes + (writes == 1 ? " write" : " writes") + " that only " + note.node() + " has";
+        return "; it discards " + writes + (writes == 1 ? " write" : " writes") + " that only " + note.node() + " has";
     }
 
     private void compare(Host host) {
@@ -120,7 +124,7 @@ final class Onlooker {
         seen.put(host.id(), now);
         if (now.agent().filter(agent -> !agent.process().isStopped()).isPresent()
                 && before.agent().isEmpty()) {
-            tell(host, "its agent starts");
+            tell(host, "the agent starts");
         }
         if (now.process() != before.process()) {
             tellProcess(host, before, now);
@@ -131,19 +135,17 @@ final class Onlooker {
             tell(host, "PostgreSQL: " + waits(now.waitsFor()));
         }
         if (now.isOpen() && !before.isOpen()) {
-            tell(host, "PostgreSQL lets clients in");
+            tell(host, "PostgreSQL accepts client connections");
         }
     }
 
     private void tellProcess(Host host, Seen before, Seen now) {
         switch (now.process()) {
-            case IN_RECOVERY -> tell(host, "PostgreSQL is started: read-only, behind its fence");
+            case IN_RECOVERY -> tell(host, "PostgreSQL starts read-only, with the fence in place");
             case PRIMARY ->
                 tell(
                         host,
-                        "PostgreSQL is promoted: it accepts writes on timeline "
-                                + host.postgres().disk.wal.timeline() + ", clients are not in yet; "
-                                + waits(now.waitsFor()));
+                        "PostgreSQL is promoted: it is writable on timeline " + host.postgres().disk.wal.timeline() + " but does not accept clients yet; " + waits(now.waitsFor()));
             case DOWN -> tellEnd(host, before, now);
             default -> tell(host, "PostgreSQL is " + now.process());
         }
@@ -151,17 +153,17 @@ final class Onlooker {
 
     private void tellEnd(Host host, Seen before, Seen now) {
         if (now.guardEnds() > before.guardEnds()) {
-            tell(host, "a guard ends PostgreSQL");
+            tell(host, "a guard kills PostgreSQL");
             return;
         }
         Optional<Operation> cause = notes.underWay(host.id());
         if (cause.isEmpty()) {
-            tell(host, "the agent ends PostgreSQL: the deadline of its lease has come");
+            tell(host, "the agent kills PostgreSQL because the lease deadline has passed");
         } else {
             switch (cause.get()) {
-                case STOP -> tell(host, "PostgreSQL has stopped in order");
-                case END -> tell(host, "the agent ends PostgreSQL");
-                case PROMOTE -> tell(host, "the promotion has failed, PostgreSQL is ended");
+                case STOP -> tell(host, "PostgreSQL has shut down cleanly");
+                case END -> tell(host, "the agent kills PostgreSQL");
+                case PROMOTE -> tell(host, "the promotion has failed, and PostgreSQL is killed");
                 case CLONE, REWIND, INITIALISE, FAULT -> {}
             }
         }
@@ -177,12 +179,11 @@ final class Onlooker {
                     "PostgreSQL streams from "
                             + now.upstream().map(NodeId::name).orElse("?"));
         } else if (now.upstream().isEmpty() && before.upstream().isPresent()) {
-            tell(host, "PostgreSQL receives from nobody any more");
+            tell(host, "PostgreSQL no longer receives WAL");
         } else if (before.isStreaming() && !now.isStreaming()) {
             tell(
                     host,
-                    "PostgreSQL has lost its stream from "
-                            + before.upstream().map(NodeId::name).orElse("?"));
+                    "PostgreSQL has lost its replication connection to " + before.upstream().map(NodeId::name).orElse("?"));
         }
     }
 
@@ -191,7 +192,7 @@ final class Onlooker {
             return "no write is acknowledged";
         }
         return set.waitsForNobody()
-                ? "writes wait for nobody"
+                ? "writes do not wait for a standby"
                 : "each write waits for " + set.acknowledgements() + " of " + CommandWords.names(set.standbys());
     }
 

@@ -20,7 +20,10 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Writes down what agents do with their servers, so that whoever looks at a server knows why it has changed. Changes nothing. */
+/**
+ * Records the operations that agents perform on their servers, so that an observer knows why a server has changed. Does
+ * not affect behavior.
+ */
 public final class OperationNotes implements Parts {
     private final int format;
     private final boolean isEager;
@@ -35,15 +38,15 @@ public final class OperationNotes implements Parts {
         END,
         CLONE,
         REWIND,
-        /** Nothing that an agent does. */
+        /** An injected fault rather than an operation of an agent. */
         FAULT
     }
 
     /**
-     * A copy or a new database system, its beginning or its end.
+     * The start or the end of a clone, a rewind or an initialization.
      *
-     * @param from whose data is copied
-     * @param isDone empty at its beginning; at its end whether it came to it
+     * @param from the node whose data is copied
+     * @param isDone empty at the start; at the end, whether the operation succeeded
      */
     record Note(NodeId node, Operation operation, Optional<NodeId> from, Optional<Boolean> isDone) {}
 
@@ -76,7 +79,7 @@ public final class OperationNotes implements Parts {
         over.add(host.id());
     }
 
-    /** What happens to this server in the same event is told already. */
+    /** Records a fault, so that changes to this server in the same event are not traced a second time. */
     void fault(NodeId node) {
         underWay.put(node, Operation.FAULT);
         over.add(node);
@@ -86,14 +89,14 @@ public final class OperationNotes implements Parts {
         return Optional.ofNullable(underWay.get(node));
     }
 
-    /** What has been noted since the last time. */
+    /** Returns and clears the notes recorded since the last call. */
     List<Note> drain() {
         List<Note> drained = List.copyOf(notes);
         notes.clear();
         return drained;
     }
 
-    /** Everybody has looked at what the last event has done. */
+    /** Forgets the finished operations. Called after all observers have processed the last event. */
     void settle() {
         underWay.keySet().removeAll(over);
         over.clear();

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What holds of a primary whose doubted lease was ended by the next grant: from that moment on it has too few standbys to acknowledge anything new,
- * and what a late confirmation releases is on every later primary. Other invariants ask here whom they have to exempt, and for how long.
+ * Checks a suspected primary whose lease was superseded by the next grant. From that moment it has too few standbys to
+ * acknowledge a new write, and any write that a late confirmation acknowledges exists on every later primary. Other
+ * invariants use this class to find out which primaries are exempt, and for how long.
  */
 final class Overlaps implements Invariant {
     private final World world;
@@ -21,10 +22,18 @@ final class Overlaps implements Invariant {
     private Optional<Lease> doubted = Optional.empty();
     private Count count = new Count(0, 0, 0);
 
-    /** @param until when its lease would have run out, at the latest */
+    /**
+     * A primary whose lease was superseded by the next grant.
+     *
+     * @param until the latest time at which the lease would have expired
+     */
     private record Ousted(NodeId node, Epoch epoch, long until) {}
 
-    /** @param withPromises of those that a renewal has ended: a standby had promised by then */
+    /**
+     * Counts the suspicions and their outcomes.
+     *
+     * @param withPromises the number of suspicions that a renewal ended after a standby had already promised
+     */
     record Count(long begun, long withPromises, long granted) {
         Count plus(Count other) {
             return new Count(begun + other.begun, withPromises + other.withPromises, granted + other.granted);
@@ -32,8 +41,7 @@ final class Overlaps implements Invariant {
 
         @Override
         public String toString() {
-            return begun + " doubts, " + withPromises + " ended by a renewal after a promise, " + granted
-                    + " by a grant";
+            return begun + " suspicions, " + withPromises + " ended by a renewal after a promise, " + granted + " by a grant";
         }
     }
 
@@ -54,7 +62,7 @@ final class Overlaps implements Invariant {
         return isOusted(server.node, server.disk.epoch);
     }
 
-    /** It may still take writes, which wait. */
+    /** Returns true if the replaced primary may still accept writes, which then block. */
     boolean mayGoOn(NodeId node, Epoch epoch) {
         for (Ousted each : ousted) {
             if (world.events().now() < each.until()
@@ -96,7 +104,7 @@ final class Overlaps implements Invariant {
         }
     }
 
-    /** A commit whose session was ended is visible. */
+    /** Checks that clients cannot see an unconfirmed write. A commit becomes visible when its session is terminated. */
     @Override
     public void admitted(SimPostgres server) {
         boolean isAlone = world.newest().sync().filter(SyncReplication::isAlone).isPresent();

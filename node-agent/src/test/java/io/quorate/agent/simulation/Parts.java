@@ -14,11 +14,17 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
-/** What agents get of their hosts. A seeded bug puts something else between the two; this one puts nothing there. */
+/**
+ * Supplies the components that an agent gets from its host. A seeded bug replaces one of them; the defaults pass
+ * everything through unchanged.
+ */
 interface Parts {
     Parts REAL = new Parts() {};
 
-    /** The same in the latest format, in which an agent that is restarted by a polite signal keeps its lease for longer. */
+    /**
+     * Uses the real components with the latest format, in which an agent that is restarted gracefully keeps its lease
+     * for longer.
+     */
     Parts POLITE = new Parts() {
         @Override
         public List<Fault.Kind> faults() {
@@ -43,7 +49,7 @@ interface Parts {
         }
     };
 
-    /** The same in a cluster that is founded with eager failover. */
+    /** Uses the real components in a cluster that is created with eager failover. */
     Parts EAGER = new Eager() {};
 
     /** Adds slow servers and slow guards to the faults of {@link #REAL}. */
@@ -69,7 +75,7 @@ interface Parts {
         return kinds;
     }
 
-    /** Everything may go wrong, polite restarts and false alarms too. */
+    /** Enables eager failover, and adds graceful restarts and false alarms to the faults. */
     interface Eager extends Parts {
         @Override
         default boolean isEager() {
@@ -109,64 +115,66 @@ interface Parts {
         return real;
     }
 
-    /** What agent and guard take for the time since the machine was started, in nanoseconds. */
+    /** Returns the time that the agent and the guard use as the time since boot, in nanoseconds. */
     default long readTime(HostClock clock) {
         return clock.bootNanos();
     }
 
-    /** The stopwatches of loop and coordinator. */
+    /** Returns the monotonic clock of the control loop and the coordinator. */
     default LongSupplier stopwatch(Host host) {
         return host.clock()::nanoTime;
     }
 
-    /** Commits are acknowledged as soon as the primary has them. */
+    /** Returns true if commits are acknowledged as soon as the primary has written them. */
     default boolean isNobodyWaitedFor() {
         return false;
     }
 
-    /** Whoever streams acknowledges, whether the primary was told to wait for it or not. */
+    /**
+     * Returns true if every streaming standby can acknowledge a commit, whether or not it is configured as synchronous.
+     */
     default boolean isEverybodyCounted() {
         return false;
     }
 
-    /** A standby confirms what it has not flushed. */
+    /** Returns true if a standby confirms WAL that it has not flushed. */
     default boolean isReceiptConfirmed() {
         return false;
     }
 
-    /** What was sent to a standby is reported as flushed there. */
+    /** Returns true if WAL that was sent to a standby is reported as flushed there. */
     default boolean isSentSeenAsFlushed() {
         return false;
     }
 
-    /** A primary is told whom to wait for. */
+    /** Sets the synchronous standbys of a primary. */
     default void waitFor(SimPostgres primary, SyncSet set) {
         primary.waitFor(set);
     }
 
-    /** After a promotion nothing is put back where the fence was. */
+    /** Returns true if the fence is not reinstalled after a promotion. */
     default boolean isFenceForgotten() {
         return false;
     }
 
-    /** The name of a data directory's life. */
+    /** Returns the incarnation to assign to a data directory. */
     default long incarnation(NodeId node, long fresh) {
         return fresh;
     }
 
-    /** Nothing marks a copy that has not come to its end. */
+    /** Returns true if an incomplete copy is not marked as such. */
     default boolean isCopyUnmarked() {
         return false;
     }
 
-    /** What may go wrong in its lives. */
+    /** Returns the kinds of faults that a run may inject. */
     default List<Fault.Kind> faults() {
         return Stream.of(Fault.Kind.values())
                 .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED && !kind.isEager() && !kind.isOverload())
                 .toList();
     }
 
-    /** What the log is written in, from some moment on. */
+    /** Returns the format to which the Raft log is upgraded at some point in the run. */
     default int format() {
         return ClusterState.FIRST_FORMAT_VERSION;
     }
@@ -176,7 +184,7 @@ interface Parts {
         return 500 * Dice.MS;
     }
 
-    /** What an agent's death does to its guards. */
+    /** Called when an agent dies, so that a seeded bug can affect its guards. */
     default void agentDied(Host host) {}
 
     default StatusSink statuses(Host host, StatusSink real) {

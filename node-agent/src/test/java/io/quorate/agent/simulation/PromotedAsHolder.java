@@ -3,7 +3,10 @@ package io.quorate.agent.simulation;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 
-/** Who promotes holds the lease of that epoch, at this very moment; or held a doubted one, and starts again in place before it hears of its end. */
+/**
+ * Checks that a node holds the lease of the epoch at the moment when it promotes. The exception is a suspected lease
+ * holder that restarts in place before it learns that its lease has ended.
+ */
 final class PromotedAsHolder implements Invariant {
     private final World world;
 

@@ -8,7 +8,10 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.LoggerFactory;
 
-/** Thousands of lives would fill gigabytes with what their agents have to say. {@code -Dsimulation.log=true} lets them. */
+/**
+ * Disables agent logging, because thousands of runs would produce gigabytes of output. {@code -Dsimulation.log=true}
+ * keeps it enabled.
+ */
 final class Quiet implements BeforeAllCallback, AfterAllCallback {
     private static final List<String> TALKATIVE = List.of("io.quorate.agent.loop", "io.quorate.agent.fencing");
 
@@ -20,7 +23,7 @@ final class Quiet implements BeforeAllCallback, AfterAllCallback {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // no level of its own is null there
+    @SuppressWarnings("NullAway") // Logback uses null to mean that the level is inherited.
     public void afterAll(ExtensionContext context) {
         TALKATIVE.forEach(name -> logger(name).setLevel(null));
     }

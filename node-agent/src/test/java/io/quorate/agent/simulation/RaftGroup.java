@@ -16,8 +16,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The replicated log as Raft keeps it, without its messages: linearizable; leaders are lost, and with them what they were proposed, or
- * only the answer; members hear late of what was committed.
+ * Simulates the Raft log without modeling Raft's messages. The log is linearizable. A leader can fail and lose either
+ * its pending proposals or only the responses, and members learn of committed entries with a delay.
  */
 final class RaftGroup {
     private static final long LOOK = 100 * Dice.MS;
@@ -48,9 +48,9 @@ final class RaftGroup {
     }
 
     /**
-     * What was proposed to a leader, and is not decided.
+     * A proposal that a leader has received and that is not decided yet.
      *
-     * @param mayHaveSpread the leader reached others when it began
+     * @param mayHaveSpread true if the leader could reach other members when it received the proposal
      */
     private record Entry(
             NodeId leader,
@@ -59,14 +59,18 @@ final class RaftGroup {
             boolean mayHaveSpread,
             Consumer<ProposalOutcome> answer) {}
 
-    /** @param isUp the process that takes part runs */
+    /**
+     * Adds a member to the group.
+     *
+     * @param isUp returns true while the member's process is running
+     */
     RaftMember join(NodeId node, BooleanSupplier isUp) {
         RaftMember member = new RaftMember(this, node, isUp);
         members.put(node, member);
         return member;
     }
 
-    /** What is committed, whoever has heard of it. */
+    /** Returns the latest committed state, whether or not any member has learned of it. */
     ClusterState newest() {
         return states.get(states.size() - 1).state();
     }
@@ -79,14 +83,14 @@ final class RaftGroup {
         return leader;
     }
 
-    /** Leadership is given up, or taken away. */
+    /** Removes the current leader, as if it had stepped down or been deposed. */
     void depose() {
         leader = Optional.empty();
         leaderless = 0;
         electionDue = dice.millis(0, ELECTION_MAX);
     }
 
-    /** True when the other could take over. */
+    /** Transfers leadership. Returns true if the target could take over. */
     boolean transfer(NodeId from, NodeId to) {
         boolean moves = leads(from, term) && members.containsKey(to) && hasMajority(to);
         if (moves) {
@@ -95,7 +99,7 @@ final class RaftGroup {
         return moves;
     }
 
-    /** At a member that takes itself for the leader. */
+    /** Proposes a command at a member that believes it is the leader. */
     void propose(NodeId at, long inTerm, ClusterCommand command, Consumer<ProposalOutcome> answer) {
         boolean mayHaveSpread = leads(at, inTerm) && hasMajority(at);
         Entry entry = new Entry(at, inTerm, command, mayHaveSpread, answer);
@@ -118,7 +122,10 @@ final class RaftGroup {
         }
     }
 
-    /** The former leader's entries that reached a majority are committed before anything else, and nobody tells who proposed them. */
+    /**
+     * Commits the former leader's entries that reached a majority before any other entry. The proposers do not learn
+     * the outcome.
+     */
     private void inherit() {
         for (Entry entry : List.copyOf(pending)) {
             pending.remove(entry);
@@ -163,7 +170,7 @@ final class RaftGroup {
         events.after(dice.usuallyMillis(1, 15), () -> tell(member));
     }
 
-    /** It hears of all that is committed, if it can. */
+    /** Delivers all committed entries to the member if it is reachable. */
     private void tell(RaftMember member) {
         if (member.isUp()
                 && leader.filter(from -> network.isOpenBothWays(from, member.id()))
@@ -172,7 +179,7 @@ final class RaftGroup {
         }
     }
 
-    /** Heartbeats, and what their absence leads to. */
+    /** Sends heartbeats, and starts an election when they are missing. */
     private void look() {
         if (leader.isPresent() && member(leader.get()).isUp() && hasMajority(leader.get())) {
             leaderless = 0;
@@ -223,7 +230,7 @@ final class RaftGroup {
                 && member(node).isUp();
     }
 
-    /** It is up, and so are others that it reaches: more than half of all. */
+    /** Returns true if the node is up and can reach a majority of running members, including itself. */
     private boolean hasMajority(NodeId node) {
         long reached = members.values().stream()
                 .filter(RaftMember::isUp)

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** One node's part in the {@link RaftGroup}. What it has heard survives the agent: it is on its disk. */
+/** One node's member of the {@link RaftGroup}. The applied state is on disk, so it survives a restart of the agent. */
 final class RaftMember {
     private static final long PATIENCE = 1200 * Dice.MS;
 
@@ -48,7 +48,7 @@ final class RaftMember {
         return leadership;
     }
 
-    /** An agent begins; the one before is told nothing any more. */
+    /** Registers the listener of a newly started agent. The previous agent's listener is no longer called. */
     void onChange(Runnable listener) {
         leadership = new Leadership(leadership.term(), Optional.empty(), false);
         changed = listener;
@@ -78,7 +78,7 @@ final class RaftMember {
         sees(new Leadership(term, leader, leader.equals(Optional.of(id))));
     }
 
-    /** A leader that hears nothing steps down after a while, and a follower forgets whom it followed. */
+    /** Records a period without messages. After a timeout, a leader steps down and a follower forgets its leader. */
     void hearsNothing(long nanos) {
         silence += nanos;
         if (silence >= PATIENCE && isUp()) {

@@ -16,21 +16,27 @@ import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.KeyValuePair;
 
-/** Hears which rules act, from the lines that agents log of their decisions, as a person does who reads their logs. */
+/**
+ * A log appender that finds out which rules fire by reading the decisions that the agents log, and adds them to the
+ * simulation trace.
+ */
 final class RuleEar extends AppenderBase<ILoggingEvent> {
     private static final List<Logger> BOOKS =
             List.of(logger(AgentLoop.class.getName()), logger("io.quorate.agent.loop.Coordinator"));
 
-    /** A command's name, with what it says; everything else is a reason to wait, or Raft's business. */
+    /**
+     * Matches an action that is a command with its arguments. Any other action is a reason to wait or concerns only
+     * Raft.
+     */
     private static final Pattern COMMAND = Pattern.compile("[A-Z][A-Za-z]+\\[|transfer ");
 
-    /** What each does is told by what comes of it. */
+    /** Rules that are left out of the trace, because the trace already shows their effects. */
     private static final Set<String> UNTOLD = Set.of("N10", "N11", "N51", "C01");
 
-    /** Told when they act for the first time in a story: their steps are told one by one. */
+    /** Rules that are traced only the first time they fire in a run, because their steps are traced individually. */
     private static final Set<String> ONCE = Set.of("N22");
 
-    /** Said again with every promise that comes. */
+    /** Rules that are logged again for each election promise that arrives. */
     private static final Set<String> GROWING = Set.of("C08");
 
     private final Telling telling;
@@ -55,7 +61,7 @@ final class RuleEar extends AppenderBase<ILoggingEvent> {
     protected void append(ILoggingEvent line) {
         Optional<String> rule = value(line, "rule").filter(id -> !UNTOLD.contains(id));
         String node = value(line, "node").orElse("");
-        // A proposal that did not go through names its rule again.
+        // A failed proposal logs its rule a second time.
         if (rule.isEmpty() || value(line, "action").isEmpty() || !telling.hasBegun()) {
             return;
         }
@@ -85,8 +91,8 @@ final class RuleEar extends AppenderBase<ILoggingEvent> {
                 .findFirst();
     }
 
-    /** It hears no more. */
-    @SuppressWarnings("NullAway") // no level of its own is null there
+    /** Detaches this appender from the loggers. */
+    @SuppressWarnings("NullAway") // Logback uses null for "inherit the level"
     void close() {
         BOOKS.forEach(book -> {
             book.detachAppender(this);

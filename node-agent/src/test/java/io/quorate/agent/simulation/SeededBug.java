@@ -19,9 +19,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/** Mistakes that the real code does not make, put between it and its host. The simulation has to notice each. */
+/** Bugs that are injected between the real code and its simulated host. The simulation must detect each of them. */
 public enum SeededBug implements Parts {
-    /** A standby says where its WAL ends, and goes on receiving. */
+    /** A standby reports the end of its WAL but does not stop its WAL receiver. */
     PROMISE_SKIPPED {
         @Override
         public PostgresServer server(Host host, PostgresServer real) {
@@ -34,7 +34,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** The guards are there, and do nothing. */
+    /** The guards run but never kill the server. */
     GUARD_DOES_NOTHING {
         @Override
         public LeaseGuard guard(Host host, LeaseGuard real) {
@@ -47,7 +47,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** The guards keep the long deadline of an agent that was restarted until a later one comes. */
+    /** After an agent restart, the guards keep the extended deadline until they are given a later one. */
     LONG_DEADLINE_STAYS {
         @Override
         public LeaseGuard guard(Host host, LeaseGuard real) {
@@ -73,7 +73,10 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** The guards are told a deadline that counts from the answer to a renewal, and not from its beginning, and more. */
+    /**
+     * The guards' deadline is too late, as if it were measured from the response to a renewal instead of from the
+     * request, plus some extra time.
+     */
     GUARD_IS_LATE {
         @Override
         public LeaseGuard guard(Host host, LeaseGuard real) {
@@ -99,7 +102,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** Whoever kills the agent has killed the guards. */
+    /** Killing the agent also kills the guards. */
     GUARD_DIES_WITH_THE_AGENT {
         @Override
         public void agentDied(Host host) {
@@ -108,7 +111,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** A renewal whose outcome is not known counts as applied. */
+    /** A renewal with an unknown outcome is treated as applied. */
     UNKNOWN_RENEWAL_COUNTS {
         @Override
         public Proposals proposals(Host host, Proposals real) {
@@ -122,7 +125,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** A coordinator's stopwatch runs faster than its holder's clock. */
+    /** The coordinator's stopwatch runs faster than the lease holder's clock. */
     EXPIRY_WITHOUT_WAITING {
         @Override
         public LongSupplier stopwatch(Host host) {
@@ -130,7 +133,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** The primary is told to wait for its standbys, and does not. */
+    /** The primary is configured to wait for synchronous standbys but does not wait. */
     COMMITS_DO_NOT_WAIT {
         @Override
         public boolean isNobodyWaitedFor() {
@@ -138,7 +141,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** Clients get in before anybody has confirmed what the primary has recovered. */
+    /** The primary accepts connections before any standby has confirmed the WAL that it recovered. */
     CLIENTS_BEFORE_ESTABLISHMENT {
         @Override
         public PostgresServer server(Host host, PostgresServer real) {
@@ -154,7 +157,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** A candidate does not wait for its replay, and is judged by how far that is. */
+    /** A candidate does not wait for replay to finish and reports its replay position as the end of its WAL. */
     CANDIDATE_BY_REPLAY {
         @Override
         public PostgresServer server(Host host, PostgresServer real) {
@@ -181,7 +184,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** A standby confirms what it has received and not flushed. */
+    /** A standby confirms WAL that it has received but not flushed. */
     CONFIRMED_UNFLUSHED {
         @Override
         public boolean isReceiptConfirmed() {
@@ -194,7 +197,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** The primary takes what it has sent for what its standbys have flushed. */
+    /** The primary treats the WAL that it has sent as flushed by its standbys. */
     SENT_COUNTS_AS_FLUSHED {
         @Override
         public boolean isSentSeenAsFlushed() {
@@ -207,7 +210,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** Whom to wait for is taken as in force before the sessions go by it. */
+    /** A new set of synchronous standbys is assumed to be in effect before the sessions use it. */
     SET_NOT_IN_FORCE {
         @Override
         public void waitFor(SimPostgres primary, SyncSet set) {
@@ -215,7 +218,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** PostgreSQL waits for any standby. */
+    /** PostgreSQL accepts an acknowledgement from any standby, not only from the synchronous ones. */
     ANYBODY_ACKNOWLEDGES {
         @Override
         public boolean isEverybodyCounted() {
@@ -223,7 +226,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** A data directory that was replaced passes for the one that was there before. */
+    /** A data directory that was replaced is mistaken for the previous one. */
     INCARNATION_IGNORED {
         @Override
         public long incarnation(NodeId node, long fresh) {
@@ -236,7 +239,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** A lease is measured by a clock that stands still while the machine is suspended. */
+    /** The lease is measured by a clock that stops while the machine is suspended. */
     SUSPENSION_NOT_COUNTED {
         @Override
         public long readTime(HostClock clock) {
@@ -244,7 +247,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** A lease is measured by the clock on the wall, which somebody sets. */
+    /** The lease is measured by the wall clock, which can be changed. */
     WALL_CLOCK {
         @Override
         public long readTime(HostClock clock) {
@@ -261,7 +264,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** After a promotion the fence is not put back. */
+    /** The fence is not restored after a promotion. */
     FENCE_FORGOTTEN {
         @Override
         public boolean isFenceForgotten() {
@@ -269,7 +272,7 @@ public enum SeededBug implements Parts {
         }
     },
 
-    /** A clone or rewind that was broken off looks like a whole directory. */
+    /** An interrupted clone or rewind looks like a complete data directory. */
     HALF_COPY_LOOKS_WHOLE {
         @Override
         public boolean isCopyUnmarked() {

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The simulation notices mistakes: each of those that are kept for this is convicted within so many seeds. */
+/** Checks that the simulation detects each injected bug within a limited number of seeds. */
 @Tag("slow")
 @ExtendWith(Quiet.class)
 class SeededBugsIT {
@@ -34,6 +34,6 @@ class SeededBugsIT {
                 return;
             }
         }
-        throw new AssertionError(bug + " was not noticed in " + MOST_SEEDS + " lives");
+        throw new AssertionError(bug + " was not detected in " + MOST_SEEDS + " runs");
     }
 }

@@ -6,11 +6,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Which seeds a test takes. They come from the commit that is tested: each has others, and each has the same ones every time. */
+/**
+ * Chooses the seeds for a test. They are derived from the commit under test, so they differ between commits and are
+ * reproducible for each commit.
+ */
 final class Seeds {
     private static final String PROPERTY = "simulation.seed";
 
-    /** The seeds of one commit; those of two may meet, if the first digits of both are alike. */
+    /**
+     * The size of one commit's range of seeds. Two commits share a range if their hashes start with the same digits.
+     */
     private static final long OF_A_COMMIT = 100_000;
 
     private static final int DIGITS = 8;
@@ -18,9 +23,10 @@ final class Seeds {
     private Seeds() {}
 
     /**
-     * The first of them: {@code -Dsimulation.seed=S}, where S is a number or {@code random}; else what the commit says.
+     * Returns the first seed. It is taken from {@code -Dsimulation.seed=S}, where S is a number or {@code random}, or
+     * else derived from the commit.
      *
-     * @param offset of these seeds among those of the commit
+     * @param offset the position of the test's seeds within the commit's range
      */
     static long first(long offset) {
         String asked = System.getProperty(PROPERTY, "");
@@ -36,11 +42,11 @@ final class Seeds {
         try {
             return Long.parseLong(asked);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(PROPERTY + " is " + asked + ": allowed is a number or 'random'", e);
+            throw new IllegalArgumentException("invalid value \"" + asked + "\" for " + PROPERTY + ": expected a number or \"random\"", e);
         }
     }
 
-    /** The commit that is checked out, in full; empty outside of a checkout. */
+    /** Returns the full hash of the checked-out commit, or an empty string outside a Git checkout. */
     static String commit() {
         try {
             Process git = new ProcessBuilder("git", "rev-parse", "HEAD")

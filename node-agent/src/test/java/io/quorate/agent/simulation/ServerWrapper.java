@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** The same server. A seeded bug changes one of its calls. */
+/** Delegates every call to another server. An injected bug overrides one of the methods. */
 public class ServerWrapper implements PostgresServer {
     private final PostgresServer real;
 

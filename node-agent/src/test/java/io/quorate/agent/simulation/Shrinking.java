@@ -3,11 +3,18 @@ package io.quorate.agent.simulation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Leaves out faults as long as a promise is still broken: what is left tells more than what the seed has drawn. */
+/**
+ * Minimizes a failing run by removing faults for as long as an invariant is still violated. The remaining faults are
+ * easier to analyze than the full list that the seed generated.
+ */
 final class Shrinking {
     private Shrinking() {}
 
-    /** @param broken a life with a violation */
+    /**
+     * Returns the smallest run found that still violates an invariant.
+     *
+     * @param broken the result of a run with a violation
+     */
     static Life.End of(Life.End broken, Parts parts) {
         Life.End smallest = broken;
         boolean isSmaller = true;

@@ -20,7 +20,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** One process of an agent: the real loop, book, desks and clock, on the host's simulated parts. */
+/**
+ * One agent process. It runs the real control loop, rule tables, request handlers and lease clock on the simulated
+ * components of its host.
+ */
 public final class SimAgent {
     private static final long TICK = 100 * Dice.MS;
     private static final long REPORT = 500 * Dice.MS;
@@ -41,7 +44,10 @@ public final class SimAgent {
     private final Map<NodeId, Heard> heard = new HashMap<>();
     private Optional<NodeStatus> status = Optional.empty();
 
-    /** What was heard, as of one moment: a turn asks several times. */
+    /**
+     * The statuses received from other nodes, cached for one instant because one loop iteration reads them several
+     * times.
+     */
     private Map<NodeId, SeenStatus> seen = Map.of();
 
     private long seenAt = NEVER;
@@ -97,9 +103,9 @@ public final class SimAgent {
     }
 
     /**
-     * As SIGTERM does.
+     * Shuts the agent down as SIGTERM does.
      *
-     * @param gone runs when the lease is kept for longer, or that has taken too long
+     * @param gone runs when the lease has been extended, or when that attempt has timed out
      */
     void leave(Runnable gone) {
         CompletableFuture<Void> kept = loop.leave();
@@ -108,13 +114,13 @@ public final class SimAgent {
         wake();
     }
 
-    /** As SIGKILL does. */
+    /** Kills the agent as SIGKILL does. */
     void kill() {
         process.die();
         threads.kill();
     }
 
-    /** Something has happened that the loop is to look at. */
+    /** Schedules an iteration of the control loop because something has changed. */
     void wake() {
         if (!isStepDue) {
             isStepDue = true;
@@ -183,7 +189,7 @@ public final class SimAgent {
         }
     }
 
-    /** What this node says of itself, and what it was told by others. */
+    /** Publishes this node's status and returns the statuses received from the other nodes. */
     private final class Sink implements StatusSink {
         @Override
         public void publish(NodeStatus own, boolean atOnce) {

@@ -8,7 +8,7 @@ import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A {@link SimServerPort} with what eager failover needs besides. */
+/** Extends a {@link SimServerPort} with the additional operations that eager failover needs. */
 public final class SimDoubtSteps extends ServerWrapper implements DoubtSteps {
     private static final long STEP = 5 * Dice.MS;
 
@@ -49,7 +49,7 @@ public final class SimDoubtSteps extends ServerWrapper implements DoubtSteps {
     public ActionResult<Void> refuseClients(Duration deadline) {
         threads.pause(STEP);
         if (!server.isRunning() || server.isHung()) {
-            return ActionResult.failed("keep clients out: " + server);
+            return ActionResult.failed("refuse connections: " + server);
         }
         server.refuseClients();
         server.endSessions();

@@ -5,7 +5,10 @@ import io.quorate.agent.observation.GuardView;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The pair of guards of a host. They live as long as the host does, unless somebody kills them; whoever is left starts the other again. */
+/**
+ * The two guards of a host. They run until the host goes down or they are killed. If one is killed, the other restarts
+ * it.
+ */
 public final class SimGuard implements LeaseGuard {
     private static final double ROUND = 200;
     private static final int LONGEST_STOP = 170;
@@ -91,7 +94,7 @@ public final class SimGuard implements LeaseGuard {
 
     @Override
     public boolean arm(Duration until) {
-        // In hundredths of a second, rounded down.
+        // The deadline is rounded down to hundredths of a second.
         Duration rounded = Duration.ofMillis(until.toMillis() / 10 * 10);
         if (order != Order.DEADLINE || !rounded.equals(deadline)) {
             tell(Order.DEADLINE);
@@ -130,7 +133,10 @@ public final class SimGuard implements LeaseGuard {
         return living > 0 && order == Order.DEADLINE ? Optional.of(deadline) : Optional.empty();
     }
 
-    /** Whoever kills both, and stops the agent in the same second, has taken away all that could end the server. */
+    /**
+     * Returns true if both guards are running. If both are killed and the agent is stopped within the same second,
+     * nothing is left that could kill the server.
+     */
     boolean arePaired() {
         return living == 2;
     }
@@ -145,7 +151,7 @@ public final class SimGuard implements LeaseGuard {
         return longestDelay;
     }
 
-    /** One of the two is killed. */
+    /** Kills one of the two guards. */
     void killOne() {
         living = Math.max(0, living - 1);
         aloneSince = events.now();
@@ -154,7 +160,7 @@ public final class SimGuard implements LeaseGuard {
         }
     }
 
-    /** The host has lost its memory: the lease directory is empty. */
+    /** Simulates the loss of the host's memory, which leaves the lease directory empty. */
     void forget() {
         life.die();
         living = 0;
@@ -186,7 +192,7 @@ public final class SimGuard implements LeaseGuard {
         server.disk.putUpFence();
     }
 
-    /** How often it has ended the server. */
+    /** Returns how many times the guards have killed the server. */
     int ends() {
         return ends;
     }

@@ -6,7 +6,7 @@ import io.quorate.agent.fencing.LeaseGuardContract;
 import io.quorate.agent.observation.DataDirectory;
 import java.time.Duration;
 
-/** {@link SimGuard} under the contract. */
+/** Runs the guard contract tests against {@link SimGuard}. */
 public class SimGuardTest extends LeaseGuardContract {
     @Override
     protected GuardUnderTest create() {
@@ -55,7 +55,7 @@ public class SimGuardTest extends LeaseGuardContract {
         public void pass(Duration time) {
             long end = world.events().now() + time.toNanos() + ROUND;
             while (world.events().next(end)) {
-                // What is due happens.
+                // The loop condition runs each event that is due.
             }
         }
 

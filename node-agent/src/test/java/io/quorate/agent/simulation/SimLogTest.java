@@ -3,7 +3,7 @@ package io.quorate.agent.simulation;
 import io.quorate.consensus.log.ClusterLogContract;
 import io.quorate.consensus.log.LogsUnderTest;
 
-/** {@link RaftGroup}, as {@link AgentLog} shows it, under the contract of the log. */
+/** Runs the Raft log contract tests against {@link RaftGroup}, accessed through {@link AgentLog}. */
 public class SimLogTest extends ClusterLogContract {
     @Override
     protected LogsUnderTest start() {

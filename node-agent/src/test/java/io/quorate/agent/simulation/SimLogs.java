@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 
 /**
- * The simulated log, for tests that wait in real time: a thread lets the simulated time pass, faster than the real one, and does what a test
- * asks between two events.
+ * Adapts the simulated Raft log to tests that wait in real time. A thread advances the simulated time faster than real
+ * time, and executes the test's calls between two events.
  */
 public final class SimLogs implements LogsUnderTest {
     private static final long TIMES_AS_FAST = 20;
@@ -91,7 +91,7 @@ public final class SimLogs implements LogsUnderTest {
         }
     }
 
-    /** Between two events; at once for who is called by one. */
+    /** Executes a call between two events, or immediately if the caller is itself an event. */
     private <T> T between(Supplier<T> question) {
         if (Thread.currentThread() == thread) {
             return question.get();

@@ -10,7 +10,7 @@ import io.quorate.consensus.model.WalPosition;
 import java.util.List;
 import java.util.Optional;
 
-/** What an agent sees of a {@link SimPostgres}. */
+/** Builds the observation that an agent makes of a {@link SimPostgres}. */
 final class SimLook {
     private static final ReceiverState NOT_KNOWN = new ReceiverState(Optional.empty(), true, false);
 

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The processes of one PostgreSQL: what it does by itself and towards clients and other servers. What the agent may do to it is in
- * {@link SimServerPort}.
+ * Simulates the processes of one PostgreSQL server: its background activity and its interaction with clients and other
+ * servers. The operations that the agent performs on it are in {@link SimServerPort}.
  */
 final class SimPostgres {
     final NodeId node;
@@ -32,22 +32,25 @@ final class SimPostgres {
     private boolean isStreamSlow;
     private boolean isReplayPaused;
 
-    // A standby's.
+    // State of a standby.
     private Optional<NodeId> upstream = Optional.empty();
     private Optional<Epoch> tag = Optional.empty();
     private Optional<WalStream> stream = Optional.empty();
     private int replayed;
 
-    // A primary's.
+    // State of a primary.
     private SyncSet waitsFor = SyncSet.BLOCKED;
 
-    /** What its configuration says; sessions go by it, too, when they have read it. */
+    /** The synchronous standbys in the configuration. Sessions use them once they have reloaded the configuration. */
     private SyncSet configured = SyncSet.BLOCKED;
 
     private final Map<NodeId, WalStream> streams = new TreeMap<>();
     private final List<Commit> waiting = new ArrayList<>();
 
-    /** The last write whose session was ended while it waited, until a standby has confirmed it. */
+    /**
+     * The last write whose session was terminated while it waited for standbys. It is cleared once a standby confirms
+     * it.
+     */
     private Optional<Wal> abandoned = Optional.empty();
 
     SimPostgres(NodeId node, World world, Dice dice) {
@@ -57,9 +60,9 @@ final class SimPostgres {
         this.life = new SimProcess(world.events());
     }
 
-    // Its processes.
+    // Process control.
 
-    /** Comes up in recovery behind the fence, without an upstream. */
+    /** Starts the server fenced, in recovery and without an upstream. */
     void start() {
         life = new SimProcess(world.events());
         process = ServerProcess.IN_RECOVERY;
@@ -75,7 +78,9 @@ final class SimPostgres {
         life.after(dice.millis(100, 300), this::receive);
     }
 
-    /** By somebody who knows nothing of agents. The fence lets it come up in recovery only. */
+    /**
+     * Starts the server manually, bypassing the agent. If the fence is in place, the server can only start in recovery.
+     */
     void startByHand() {
         if (isRunning() || disk.directory != DataDirectory.PRESENT) {
             return;
@@ -93,7 +98,10 @@ final class SimPostgres {
         }
     }
 
-    /** All processes are killed at once. What a primary has not flushed may still have been in their memory. */
+    /**
+     * Kills all processes at once. A primary may lose any WAL that it has not flushed, because that may have been only
+     * in memory.
+     */
     void kill() {
         life.die();
         disconnect();
@@ -110,17 +118,20 @@ final class SimPostgres {
         abandoned = Optional.empty();
     }
 
-    /** Who waited gets no answer. */
+    /** Terminates the sessions that are waiting for a commit. Their clients get no result. */
     void endSessions() {
         List<Commit> lost = List.copyOf(waiting);
         waiting.clear();
         lost.forEach(commit -> abandoned = Optional.of(commit.record()));
-        // One that it did not wait for may have confirmed it before.
+        // An asynchronous standby may already have confirmed the write.
         forgetConfirmed();
         lost.forEach(commit -> commit.end().accept(false));
     }
 
-    /** Asks for an orderly stop. Nobody gets in any more; it ends as soon as it can write what is left. */
+    /**
+     * Requests a clean shutdown. The server refuses new connections and exits as soon as it can write its remaining
+     * data.
+     */
     void stop() {
         admitsClients = false;
         life.after(0, this::shutDownIfAble);
@@ -134,7 +145,7 @@ final class SimPostgres {
         }
     }
 
-    /** A primary's WAL ends in a record that says so. */
+    /** Shuts down cleanly. A primary ends its WAL with a shutdown record. */
     private void shutDown() {
         disk.shutDown(process == ServerProcess.PRIMARY);
         if (process == ServerProcess.PRIMARY) {
@@ -143,7 +154,10 @@ final class SimPostgres {
         kill();
     }
 
-    /** A primary that stops in order waits until those who stream have all of it. */
+    /**
+     * Receives the remaining WAL from a primary. In a clean shutdown, the primary waits until its streaming standbys
+     * have all WAL.
+     */
     private void receiveLast(SimPostgres primary) {
         boolean isConnected = stream.filter(primary::knows).isPresent();
         if (isConnected && life.isRunning() && world.network().isOpenBothWays(primary.node, node)) {
@@ -176,7 +190,7 @@ final class SimPostgres {
         return isHung;
     }
 
-    /** Whoever asks something of it waits. */
+    /** Returns true if requests to the server block. */
     boolean isStuck() {
         return isHung || writesHang;
     }
@@ -185,13 +199,13 @@ final class SimPostgres {
         return writesHang;
     }
 
-    /** Nobody gets an answer any more. */
+    /** Makes the server stop responding. */
     void hang() {
         isHung = true;
         life.stop();
     }
 
-    /** Its disk is frozen, for writing. */
+    /** Makes writes to the server's disk block. */
     void hangWrites() {
         writesHang = true;
     }
@@ -202,9 +216,9 @@ final class SimPostgres {
         life.goOn();
     }
 
-    // A standby.
+    // Standby behavior.
 
-    /** It gets a record now and then, however many there are. */
+    /** Makes the standby receive only an occasional record, however much WAL is pending. */
     void streamSlowly(boolean isSlow) {
         isStreamSlow = isSlow;
     }
@@ -251,7 +265,7 @@ final class SimPostgres {
         return replayed >= disk.flushed;
     }
 
-    /** Goes on as long as the process lives: connects, where it can, and gets what the primary has. */
+    /** Connects to the upstream if possible and receives its WAL. Repeats for as long as the process runs. */
     private void receive() {
         if (process == ServerProcess.IN_RECOVERY) {
             Optional<SimPostgres> primary = upstream.flatMap(world::postgres).filter(this::canStream);
@@ -266,7 +280,7 @@ final class SimPostgres {
         }
     }
 
-    /** False while nothing gets onto the disk. */
+    /** Flushes the WAL. Returns false while disk writes hang. */
     boolean flush() {
         if (!writesHang) {
             disk.flush();
@@ -274,7 +288,7 @@ final class SimPostgres {
         return !writesHang;
     }
 
-    /** Whatever is here, unless something holds it up. */
+    /** Replays all flushed WAL, unless replay is paused. */
     void replay() {
         replayed = isReplayPaused ? replayed : Math.max(replayed, disk.flushed);
     }
@@ -288,7 +302,7 @@ final class SimPostgres {
                 && (stream.isEmpty() ? primary.accepts(node) : primary.knows(stream.get()));
     }
 
-    /** It sends what it has flushed, and nothing else. */
+    /** Receives WAL from the primary, which sends only WAL that it has flushed. */
     private void take(SimPostgres primary) {
         WalStream connected = stream.orElseGet(() -> new WalStream(world, node, tag, primary));
         stream = Optional.of(connected);
@@ -308,9 +322,12 @@ final class SimPostgres {
         }
     }
 
-    // A primary.
+    // Primary behavior.
 
-    /** A standby's slot has room for one: who connects again waits until the connection before has ended here. */
+    /**
+     * Returns true if the standby can connect. A replication slot allows one connection, so a reconnecting standby must
+     * wait until the primary has closed the previous one.
+     */
     private boolean accepts(NodeId standby) {
         forgetSilent();
         return !streams.containsKey(standby);
@@ -328,7 +345,7 @@ final class SimPostgres {
         streams.values().removeIf(WalStream::isOverForPrimary);
     }
 
-    /** A standby has told how far it is. */
+    /** Handles a standby's report of its flush position. */
     void hears() {
         forgetConfirmed();
         acknowledge();
@@ -343,7 +360,7 @@ final class SimPostgres {
         return abandoned;
     }
 
-    /** Those that are connected, as far as it knows. */
+    /** Returns the standbys that the primary considers connected. */
     List<WalStream> standbys() {
         forgetSilent();
         return List.copyOf(streams.values());
@@ -363,7 +380,7 @@ final class SimPostgres {
         acknowledge();
     }
 
-    /** The configuration is changed, and nobody reads it for so long. */
+    /** Changes the configured synchronous standbys. Sessions pick up the change only after the given delay. */
     void waitForLater(SyncSet set, long nanos) {
         configured = set;
         life.after(nanos, () -> {
@@ -396,12 +413,12 @@ final class SimPostgres {
         admitsClients = false;
     }
 
-    /** It accepts a write now, if it is reached. */
+    /** Returns true if the server would accept a write from a client that can reach it. */
     boolean takesWrites() {
         return process == ServerProcess.PRIMARY && life.isRunning() && !writesHang;
     }
 
-    /** A client's write, on a connection that it has already. */
+    /** Performs a client's write on an existing connection. */
     void write(long number, Consumer<Boolean> end) {
         disk.wal = disk.wal.with(number, disk.epoch.number());
         Commit commit = new Commit(disk.wal, end);
@@ -418,12 +435,12 @@ final class SimPostgres {
         }
     }
 
-    /** Something that nobody waits for: it stays in memory. */
+    /** Writes a WAL record that no session waits for, so it is not flushed. */
     void writeLazily() {
         disk.wal = disk.wal.with(0, disk.epoch.number());
     }
 
-    /** Commits whose wait is over are told of; the others go on waiting. */
+    /** Acknowledges the commits that have been confirmed. The other commits keep waiting. */
     private void acknowledge() {
         if (process != ServerProcess.PRIMARY) {
             return;
@@ -449,7 +466,10 @@ final class SimPostgres {
         return disk.flushed >= record.length() && isEnough;
     }
 
-    /** Enough standbys are pointed at it, in the name of its epoch, to confirm whatever it writes: only the network may be in the way. */
+    /**
+     * Returns true if enough standbys are configured to follow this primary in its epoch to confirm any write, so that
+     * only the network can prevent an acknowledgement.
+     */
     boolean couldAcknowledge() {
         long pointed = world.others(node).stream()
                 .filter(standby -> waitsFor.standbys().contains(standby.node))
@@ -459,7 +479,10 @@ final class SimPostgres {
         return isWritable() && pointed >= waitsFor.acknowledgements();
     }
 
-    /** A client gives up waiting for standbys: its write is there, seen by all, and nobody vouches for it. */
+    /**
+     * Cancels one client's wait for the standbys. The write becomes visible to all sessions but is not guaranteed to be
+     * durable.
+     */
     void cancelOne() {
         if (!waiting.isEmpty() && waiting.get(0).record().length() <= disk.flushed) {
             Commit commit = waiting.remove(0);
@@ -468,7 +491,7 @@ final class SimPostgres {
         }
     }
 
-    /** What a reader sees: everything but what waits. */
+    /** Returns the WAL that is visible to readers, which is everything before the first waiting commit. */
     Wal visible() {
         return waiting.isEmpty()
                 ? disk.wal

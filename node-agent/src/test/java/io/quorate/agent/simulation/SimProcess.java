@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Something on a host that runs, stands still or has died: an agent, a guard, a PostgreSQL. What was due while it stood still happens
- * when it goes on; what was due in the life of one that has died happens never.
+ * A simulated process (an agent, a guard or PostgreSQL) that is running, stopped or dead. Events that become due while
+ * it is stopped run when it continues. Events of a dead process never run.
  */
 final class SimProcess {
     private final Events events;
@@ -45,18 +45,18 @@ final class SimProcess {
         return isStopped;
     }
 
-    /** As SIGSTOP does. */
+    /** Stops the process as SIGSTOP does. */
     void stop() {
         isStopped = true;
     }
 
-    /** As SIGCONT does. */
+    /** Continues the process as SIGCONT does. */
     void goOn() {
         isStopped = false;
         catchUp();
     }
 
-    /** Its machine is suspended. */
+    /** Pauses the process because its machine is suspended. */
     void suspend() {
         isSuspended = true;
     }
@@ -66,7 +66,7 @@ final class SimProcess {
         catchUp();
     }
 
-    /** Everything that it has missed, in its order, as far as nothing stops it again. */
+    /** Runs the missed events in order, until the process is stopped again. */
     private void catchUp() {
         while (isRunning() && !missed.isEmpty()) {
             missed.remove().run();

@@ -4,7 +4,7 @@ import io.quorate.agent.os.LoneServerProcess;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What the operating system says of a {@link SimPostgres}. */
+/** The operating system's view of the processes of a {@link SimPostgres}. */
 public record SimProcesses(SimPostgres server) implements LoneServerProcess {
     @Override
     public Optional<Long> postmaster() {

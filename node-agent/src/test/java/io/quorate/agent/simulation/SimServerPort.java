@@ -23,7 +23,10 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** One agent's hand on its {@link SimPostgres}. Operations take time, in whose midst anything may happen; a part of them fails. */
+/**
+ * The operations that one agent performs on its {@link SimPostgres}. Operations take simulated time, during which any
+ * event can occur, and some of them fail at random.
+ */
 public final class SimServerPort implements PostgresServer {
     private static final double FAILS = 0.01;
     private static final Duration LOOK = Duration.ofMillis(10);
@@ -110,19 +113,22 @@ public final class SimServerPort implements PostgresServer {
     @Override
     public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
         return inRecovery("cut", () -> {
-            // Durable first: an end in between leaves a promise that nobody was told of.
+            // Persist the promise first. A crash after this step only leaves a promise that was never reported.
             disk.promise = disk.promise.raisedTo(promised);
             server.cut();
             take(5, 40);
             if (!isSettled(deadline)) {
-                return ActionResult.failed("cut: " + server);
+                return ActionResult.failed("stop receiver: " + server);
             }
             server.replay();
             return ActionResult.done(disk.wal.end());
         });
     }
 
-    /** All that is here has been flushed: a receiver that ends flushes what it has received (walreceiver.c, WalRcvDie). */
+    /**
+     * Waits until all received WAL has been flushed. A WAL receiver flushes what it has received when it exits
+     * (walreceiver.c, WalRcvDie).
+     */
     private boolean isSettled(Duration deadline) {
         return threads.await(() -> !isInRecovery() || server.flush(), LOOK, deadline) && isInRecovery();
     }
@@ -164,17 +170,17 @@ public final class SimServerPort implements PostgresServer {
             return givenUp(before, "the lease is no longer safe");
         }
         if (!server.postmaster().equals(postmaster) || !isInRecovery()) {
-            return givenUp(before, "another server, or none");
+            return givenUp(before, "the server was restarted or is not in recovery");
         }
         WalPosition fork = disk.wal.end();
         world.check().promotionCalled(server.node, epoch);
-        // From here on the server does it by itself, whatever becomes of the agent.
+        // From here on the server completes the promotion by itself, even if the agent dies.
         server.life().after(dice.millis(50, 600), () -> becomePrimary(timeline));
         boolean isDone = threads.await(
                 () -> server.isWritable() || !server.postmaster().equals(postmaster), LOOK, Duration.ofSeconds(10));
         if (!isDone || !server.isWritable()) {
             boolean unused = endAtOnce(Duration.ZERO);
-            return givenUp(before, "it did not come to it");
+            return givenUp(before, "the promotion did not complete");
         }
         disk.putUpFence();
         disk.isWithoutFence = world.parts().isFenceForgotten();
@@ -258,7 +264,7 @@ public final class SimServerPort implements PostgresServer {
         take(20, 200);
         server.stop();
         if (!threads.await(() -> !server.isRunning(), LOOK, deadline)) {
-            return ActionResult.failed("stop: it goes on: " + server);
+            return ActionResult.failed("stop: the server is still running: " + server);
         }
         take(5, 20);
         return end();
@@ -267,7 +273,7 @@ public final class SimServerPort implements PostgresServer {
     private ActionResult<WalPosition> end() {
         return disk.shutDownAt
                 .map(ActionResult::done)
-                .orElseGet(() -> ActionResult.failed("stop: it was not shut down in order: " + server));
+                .orElseGet(() -> ActionResult.failed("stop: the server was not shut down cleanly: " + server));
     }
 
     @Override
@@ -311,7 +317,7 @@ public final class SimServerPort implements PostgresServer {
         return done;
     }
 
-    /** There is nothing to take back: the directory stays what it was. */
+    /** Simulates a rewind that has nothing to undo. The server is stopped and the data directory is unchanged. */
     private ActionResult<Void> stopped() {
         if (server.isRunning()) {
             server.kill();
@@ -354,7 +360,7 @@ public final class SimServerPort implements PostgresServer {
         return true;
     }
 
-    /** Of those that take their time there is never more than one on a server. */
+    /** Runs a long operation and checks that no other long operation is in progress on the same server. */
     private <T> ActionResult<T> alone(String what, Supplier<ActionResult<T>> operation) {
         if (!disk.workedOn.isEmpty()) {
             throw new Violation(what + " while " + disk.workedOn + " is under way: " + server);
@@ -386,7 +392,10 @@ public final class SimServerPort implements PostgresServer {
         return ActionResult.done();
     }
 
-    /** An operation hangs with its server, until that is ended or the operation's time is over. */
+    /**
+     * Waits while the server hangs, until the server is killed or the operation times out. Returns true if the server
+     * responds.
+     */
     private boolean answers(Duration deadline) {
         return threads.await(() -> !server.isRunning() || !server.isStuck(), LOOK, deadline) && server.isRunning();
     }
@@ -395,7 +404,7 @@ public final class SimServerPort implements PostgresServer {
         return world.areErrorsOn() && dice.happens(FAILS);
     }
 
-    /** Between two steps of an operation the agent may stand still for long, in some worlds. */
+    /** Lets time pass between two steps of an operation. In some runs the agent may also stall here for a long time. */
     private void take(double least, double most) {
         if (world.areErrorsOn() && dice.happens(world.machines().standstill())) {
             threads.standStill(dice.millis(500, 15_000));

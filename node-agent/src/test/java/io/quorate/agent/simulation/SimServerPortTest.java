@@ -3,7 +3,7 @@ package io.quorate.agent.simulation;
 import io.quorate.agent.postgres.PostgresServerContract;
 import io.quorate.agent.postgres.ServersUnderTest;
 
-/** {@link SimServerPort} under the contract. */
+/** Runs the server contract tests against {@link SimServerPort}. */
 public class SimServerPortTest extends PostgresServerContract {
     @Override
     protected ServersUnderTest create() {

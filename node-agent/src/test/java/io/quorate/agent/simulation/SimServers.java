@@ -17,7 +17,10 @@ import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** The servers of a simulated cluster without agents. Its time goes on while a test waits, for an operation or for something else. */
+/**
+ * The servers of a simulated cluster without agents. Simulated time advances while a test waits for an operation or a
+ * condition.
+ */
 public final class SimServers implements ServersUnderTest {
     private static final long LONGEST_WAIT = 60_000 * Dice.MS;
     private static final long TIME_FOR_ALL = 10_000 * Dice.MS;
@@ -36,7 +39,7 @@ public final class SimServers implements ServersUnderTest {
                 .toList();
     }
 
-    /** What takes its time is an operation, during which the world's goes on. */
+    /** Wraps the port so that each call that takes time runs as an operation while simulated time advances. */
     private PostgresServer waitedFor(SimServerPort port) {
         return (PostgresServer) Proxy.newProxyInstance(
                 PostgresServer.class.getClassLoader(),
@@ -121,7 +124,7 @@ public final class SimServers implements ServersUnderTest {
         threads.kill();
     }
 
-    /** A write of a client that is let in. */
+    /** A write by a connected client. */
     private static final class Write implements Commit {
         private final SimPostgres primary;
         private final Wal record;

@@ -3,7 +3,7 @@ package io.quorate.agent.simulation;
 import io.quorate.agent.postgres.ServersUnderTest;
 import io.quorate.agent.postgres.SyncContract;
 
-/** {@link SimServerPort} under the contract of what commits wait for. */
+/** Runs the synchronous replication contract tests against {@link SimServerPort}. */
 public class SimSyncTest extends SyncContract {
     @Override
     protected ServersUnderTest create() {

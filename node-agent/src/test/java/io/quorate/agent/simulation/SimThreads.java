@@ -13,7 +13,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/** The threads of one agent in a simulation: {@link Coroutine}s that wait in the time of its process. */
+/**
+ * The threads of one simulated agent. They are {@link Coroutine}s that wait in the simulated time of the agent's
+ * process.
+ */
 public final class SimThreads implements LoopThreads {
     private static final long SHORTEST_LOOK = 10 * Dice.MS;
 
@@ -22,7 +25,11 @@ public final class SimThreads implements LoopThreads {
     private final Runnable afterwards;
     private final List<Worker> workers = new ArrayList<>();
 
-    /** @param afterwards runs whenever an operation has come further */
+    /**
+     * Creates the threads of one process.
+     *
+     * @param afterwards runs whenever an operation has made progress
+     */
     SimThreads(SimProcess process, Events events, Runnable afterwards) {
         this.process = process;
         this.events = events;
@@ -36,19 +43,19 @@ public final class SimThreads implements LoopThreads {
         return worker;
     }
 
-    /** Of what is under way nothing goes on. */
+    /** Aborts all operations in progress. */
     void kill() {
         workers.forEach(Worker::shutdownNow);
     }
 
-    /** Called by an operation. */
+    /** Suspends the calling operation for the given time. */
     void pause(long nanos) {
         Coroutine current = Coroutine.current();
         process.after(nanos, () -> resume(current));
         current.stop();
     }
 
-    /** The whole agent stands still, beginning now. */
+    /** Stalls the whole agent for the given time, starting now. */
     void standStill(long nanos) {
         process.stop();
         events.after(nanos, process::goOn);
@@ -72,7 +79,10 @@ public final class SimThreads implements LoopThreads {
         return holds(condition, Math.max(look.toNanos(), SHORTEST_LOOK), limit);
     }
 
-    /** The operation is resumed once, at the end: to run on another thread is what costs most. */
+    /**
+     * Waits for a condition. The operation is resumed only once, at the end, because thread switches are the main cost
+     * of the simulation.
+     */
     private boolean holds(BooleanSupplier condition, long look, Duration limit) {
         long until = events.now() + limit.toNanos();
         if (!condition.getAsBoolean()) {
@@ -93,7 +103,7 @@ public final class SimThreads implements LoopThreads {
         });
     }
 
-    /** Runs its tasks one after the other. */
+    /** Runs its tasks sequentially. */
     private final class Worker extends AbstractExecutorService {
         private final Deque<Runnable> tasks = new ArrayDeque<>();
         private Coroutine current = new Coroutine(() -> {});

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** As {@link SimulationTest}, with more seeds. */
+/** Runs the checks of {@link SimulationTest} with more seeds. */
 @ExtendWith(Quiet.class)
 @Tag("slow")
 class SimulationIT {
@@ -38,6 +38,6 @@ class SimulationIT {
         lives.run(Seeds.first(30_000), COUNT * 3 / 20);
         System.out.println(lives);
 
-        assertThat(lives.doubts().granted()).as("doubts that ended in a grant").isPositive();
+        assertThat(lives.doubts().granted()).as("suspicions that resulted in a grant").isPositive();
     }
 }

@@ -15,9 +15,11 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Many lives, over hours and in several runs: {@code -Dsimulation.record=FILE} notes each thousand, and the next run goes on after the
- * last one that this commit has there. {@code -Dsimulation.minutes=M} says when to stop, {@code -Dsimulation.seed=S} where the first run
- * begins. With {@code -Dsimulation.eager=true} the clusters have eager failover; such lives need a file of their own.
+ * Executes many simulation runs over hours, and can be resumed. {@code -Dsimulation.record=FILE} records each completed
+ * block of 1000 seeds, and the next invocation continues after the last block recorded for this commit.
+ * {@code -Dsimulation.minutes=M} sets the time limit, and {@code -Dsimulation.seed=S} sets the first seed of the first
+ * invocation. With {@code -Dsimulation.eager=true} the clusters use eager failover; record those runs in a separate
+ * file.
  */
 @ExtendWith(Quiet.class)
 @EnabledIfSystemProperty(named = "simulation.record", matches = ".+")

@@ -6,14 +6,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Lives of whole clusters, with the real loops, books, desks and state machine: whatever a seed lets go wrong, no promise is broken, and
- * in the end all comes back. {@code -Dsimulation.seed=S -Dsimulation.seeds=N} runs others.
+ * Simulates whole clusters with the real control loops, rule tables, request handlers and state machine. Whatever
+ * faults a seed injects, no invariant may be violated and the cluster must recover in the end. Use
+ * {@code -Dsimulation.seed=S -Dsimulation.seeds=N} to run other seeds.
  */
 @ExtendWith(Quiet.class)
 class SimulationTest {
     private static final int COUNT = Integer.getInteger("simulation.seeds", 50);
 
-    /** In the first of these, one or another promise was broken when they were new, by the agent or by the simulation. */
+    /**
+     * Runs fixed seeds as a regression test. The first of them once violated invariants because of bugs in the agent or
+     * in the simulation.
+     */
     @Test
     void no_promise_is_broken_in_lives_that_are_always_the_same() {
         Lives lives = new Lives();

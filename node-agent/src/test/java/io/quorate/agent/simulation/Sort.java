@@ -9,18 +9,21 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * What sort of cluster it is.
+ * The configuration of a simulated cluster.
  *
- * @param nodes with the witness, if there is one; that is the last
- * @param priorities of each node
- * @param machines that the nodes are on
+ * @param nodes the number of nodes, including the witness, which is the last node if there is one
+ * @param priorities the priority of each node
+ * @param machines the characteristics of the machines that the nodes run on
  */
 record Sort(int nodes, boolean hasWitness, List<Integer> priorities, ClusterSettings settings, Machines machines) {
     Sort {
         priorities = List.copyOf(priorities);
     }
 
-    /** The same with eager failover, which async does not allow. */
+    /**
+     * Returns a copy with eager failover. Async durability does not allow eager failover, so it is replaced by quorum
+     * durability.
+     */
     Sort eager() {
         ClusterSettings eager = new ClusterSettings(
                 settings.leaseDuration(),
@@ -33,7 +36,7 @@ record Sort(int nodes, boolean hasWitness, List<Integer> priorities, ClusterSett
         return new Sort(nodes, hasWitness, priorities, eager, machines);
     }
 
-    /** As somebody has it who sets nothing. */
+    /** Returns a cluster with the default settings. */
     static Sort usual(int nodes) {
         return new Sort(
                 nodes,
@@ -44,11 +47,11 @@ record Sort(int nodes, boolean hasWitness, List<Integer> priorities, ClusterSett
     }
 
     /**
-     * What sort of machines.
+     * The characteristics of the simulated machines.
      *
-     * @param slowestFlush the longest that one usually takes, in milliseconds
-     * @param standstill how often an agent stands still in the midst of an operation
-     * @param startPostgres by themselves when they are switched on
+     * @param slowestFlush the usual maximum duration of a flush, in milliseconds
+     * @param standstill the probability that an agent stalls in the middle of an operation
+     * @param startPostgres whether the machines start PostgreSQL automatically at boot
      */
     record Machines(double slowestFlush, double standstill, boolean startPostgres) {
         static final Machines GOOD = new Machines(5, 0, false);

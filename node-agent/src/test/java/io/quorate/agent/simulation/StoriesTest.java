@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Keeps the stories in {@code node-agent/traces} true to the code. */
+/** Checks that the scenario traces in {@code node-agent/traces} match what the code does. */
 @ExtendWith(Quiet.class)
 class StoriesTest {
     private static final String REWRITE =
@@ -34,10 +34,10 @@ class StoriesTest {
             Files.writeString(path, story.told(trace));
         }
         assertThat(trace.replaceAll("\\s+", " "))
-                .as("what the script says that %s tells", path)
+                .as("the lines that the script of %s requires in the trace", path)
                 .contains(script.claims().toArray(String[]::new));
         assertThat(path)
-                .as("%s is told otherwise now. If that is right: %s, then read the difference", path, REWRITE)
+                .as("the trace of %s has changed. If that is intended, run %s and review the diff", path, REWRITE)
                 .hasContent(story.told(trace));
     }
 

@@ -10,8 +10,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * A life without chance in its faults: a {@link StoryScript} is carried out, every {@link Invariant} is asked after every event, and in
- * the end the cluster is whole and nothing acknowledged is missing anywhere.
+ * A simulation run with scripted instead of random faults. It executes a {@link StoryScript} and checks every
+ * {@link Invariant} after every event. At the end the cluster must be healthy and every node must have all acknowledged
+ * writes.
  */
 final class Story {
     private static final long SECOND = 1000 * Dice.MS;
@@ -21,7 +22,10 @@ final class Story {
     private static final long RECOVERY = 90 * SECOND;
     private static final int MOST_EVENTS = 3_000_000;
 
-    /** Of every story at its beginning: one of the standbys, where a leader of the log does not stay on the primary's node. */
+    /**
+     * The coordinator at the start of every scenario. It is one of the standbys, because the Raft leader does not stay
+     * on the primary's node.
+     */
     private static final NodeId COORDINATOR = new NodeId("n2");
 
     private final StoryScript script;
@@ -48,7 +52,11 @@ final class Story {
         });
     }
 
-    /** @throws Violation when a promise is broken, or the story does not come to its end */
+    /**
+     * Runs the scenario and returns its trace.
+     *
+     * @throws Violation if an invariant is violated or the scenario does not finish
+     */
     static String of(StoryScript script) {
         script.steps().forEach(step -> StoryDeeds.requireKnown(step.deed()));
         Story story = new Story(script);
@@ -74,7 +82,7 @@ final class Story {
         script.steps().forEach(this::plan);
         pass(script.lastNanos() + NOTICING, () -> false);
         if (!pass(RECOVERY, () -> Life.isWhole(world)) || !telling.missed().isEmpty()) {
-            throw new Violation("the story has not come to its end within 90 s; not told: " + telling.missed());
+            throw new Violation("the scenario did not finish within 90 s; expected trace lines that never appeared: " + telling.missed());
         }
         pass(SECOND, () -> false);
         clients.forEach(StoryClient::end);
@@ -88,11 +96,11 @@ final class Story {
         }
         world.hosts().forEach(Host::startAgent);
         if (!pass(FOUNDING, () -> Life.isWhole(world))) {
-            throw new Violation("the cluster was not founded within 60 s");
+            throw new Violation("the cluster was not bootstrapped within 60 s");
         }
         NodeId leader = world.raft().leader().orElseThrow();
         if (!leader.equals(COORDINATOR) && !world.raft().transfer(leader, COORDINATOR)) {
-            throw new Violation(COORDINATOR + " cannot lead the log: " + world);
+            throw new Violation(COORDINATOR + " cannot become the Raft leader: " + world);
         }
         clients.forEach(StoryClient::begin);
         pass(BEFORE, () -> false);
@@ -111,7 +119,10 @@ final class Story {
         step.after().ifPresentOrElse(text -> telling.when(text, asPlanned), asPlanned);
     }
 
-    /** True as soon as it is so, which is looked at twenty times a second. */
+    /**
+     * Advances simulated time and returns true as soon as the condition holds. The condition is checked 20 times per
+     * second.
+     */
     private boolean pass(long nanos, BooleanSupplier isSo) {
         long until = world.events().now() + nanos;
         long nextLook = 0;
@@ -121,7 +132,7 @@ final class Story {
                 onlooker.look();
             }
             if (world.events().asked() > MOST_EVENTS) {
-                throw new Violation("events without end");
+                throw new Violation("too many events; the simulation does not terminate");
             }
             if (world.events().now() >= nextLook) {
                 if (isSo.getAsBoolean()) {

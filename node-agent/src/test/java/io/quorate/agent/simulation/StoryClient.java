@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * An application in a story: writes again and again, one write at a time. It tells when it gets no answer or finds nobody, and when it
- * writes again.
+ * An application in a scenario that writes continuously, one write at a time. It adds a line to the trace when it gets
+ * no response or finds no primary, and when its writes succeed again.
  */
 final class StoryClient {
     private static final long BETWEEN = 40 * Dice.MS;
@@ -29,7 +29,12 @@ final class StoryClient {
 
     private record Attempt(long write, SimPostgres at, long begun) {}
 
-    /** @param home beside this node, and with it on its side of a cut; otherwise it reaches every node */
+    /**
+     * Creates a client.
+     *
+     * @param home the node whose side of a network partition the client is on, or empty if the client can reach every
+     *     node
+     */
     StoryClient(World world, Telling telling, Optional<NodeId> home) {
         this.world = world;
         this.telling = telling;
@@ -42,7 +47,7 @@ final class StoryClient {
         act();
     }
 
-    /** It writes no more; what waits goes on waiting. */
+    /** Stops issuing writes. A pending write keeps waiting. */
     void end() {
         isDone = true;
     }
@@ -51,7 +56,7 @@ final class StoryClient {
         return acknowledged;
     }
 
-    /** Nobody has told it what became of these. */
+    /** Returns the writes whose outcome the client never learned. */
     Set<Long> unanswered() {
         return unanswered;
     }
@@ -110,7 +115,7 @@ final class StoryClient {
         isComplaining = false;
     }
 
-    /** The connection is closed on its side; the server may not hear of that. */
+    /** Abandons a write that has timed out. The client closes the connection, which the server may not notice. */
     private void giveUp() {
         attempt = attempt.filter(waits -> world.events().now() - waits.begun() < PATIENCE);
     }

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Does what the lines of a {@link StoryScript} say. */
+/** Executes the actions in the lines of a {@link StoryScript}. */
 final class StoryDeeds {
     private static final String OPERATOR = "an operator";
     private static final String PRIMARY = "the primary";
@@ -25,7 +25,7 @@ final class StoryDeeds {
     private final Telling telling;
     private final OperationNotes notes;
 
-    /** A sentence in which X and Y stand for nodes, or for the primary, and what it means. */
+    /** A sentence of the script language and its effect. X and Y stand for a node name or for "the primary". */
     private record Deed(Pattern sentence, BiConsumer<StoryDeeds, List<Host>> effect) {
         static Deed of(String sentence, BiConsumer<StoryDeeds, List<Host>> effect) {
             return new Deed(Pattern.compile(sentence.replaceAll("\\b[XY]\\b", Matcher.quoteReplacement(NODE))), effect);
@@ -116,7 +116,7 @@ final class StoryDeeds {
         this.notes = notes;
     }
 
-    /** Refuses what nobody knows, before anything has happened. */
+    /** Rejects an unknown action before the scenario starts. */
     static void requireKnown(String sentence) {
         if (DEEDS.stream().noneMatch(deed -> deed.sentence().matcher(sentence).matches())) {
             String allowed = DEEDS.stream()
@@ -143,13 +143,13 @@ final class StoryDeeds {
                 .toList();
     }
 
-    /** The primary is whoever accepts writes at this moment. */
+    /** Returns the named host. "The primary" is the host that accepts writes at this moment. */
     private Host host(String name) {
         return world.hosts().stream()
                 .filter(host -> host.id().name().equals(name)
                         || (name.equals(PRIMARY) && host.postgres().isWritable()))
                 .findFirst()
-                .orElseThrow(() -> new Violation("nobody is " + name + ": " + world));
+                .orElseThrow(() -> new Violation("no host matches \"" + name + "\": " + world));
     }
 
     private void cut(Host host, boolean isOutwards, boolean isInwards) {

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A document with a story: what people say about it, its script in a first block of code, and what is told of it in a second one. */
+/**
+ * A Markdown document for one scenario. It contains a description, the script in the first code block and the trace in
+ * the second.
+ */
 record StoryFile(Path path, String text) {
     static final Path DIRECTORY = Path.of("traces");
     private static final String BORDER = "```\n";
@@ -26,7 +29,7 @@ record StoryFile(Path path, String text) {
         try {
             return new StoryFile(path, Files.readString(path));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read the story " + path, e);
+            throw new UncheckedIOException("could not read scenario file " + path, e);
         }
     }
 
@@ -34,7 +37,7 @@ record StoryFile(Path path, String text) {
         return StoryScript.parse(blocks().get(1));
     }
 
-    /** The same document, with this in the place of what was told. */
+    /** Returns the document with its trace replaced by the given one. */
     String told(String trace) {
         List<String> parts = blocks();
         return String.join(BORDER, parts.get(0), parts.get(1), parts.get(2), trace, "");
@@ -44,7 +47,7 @@ record StoryFile(Path path, String text) {
         List<String> parts = List.of(BORDERS.split(text, -1));
         if (parts.size() != 5 || !parts.get(4).isBlank()) {
             throw new IllegalArgumentException(
-                    path + " has " + parts.size() + " parts: allowed is text, a script, text, and a trace as the end");
+                    path + " has " + parts.size() + " parts: expected text, a script, text, and finally a trace");
         }
         return parts;
     }

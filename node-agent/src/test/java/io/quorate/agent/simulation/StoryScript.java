@@ -8,12 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a story begins with and what happens in it. Each line of its text is a key, two spaces or more, and a value.
+ * The initial state and the steps of a scenario. Each line of a script consists of a key, two or more spaces, and a
+ * value.
  *
- * @param isEmpty the disks are empty when it begins; otherwise the cluster is whole
- * @param isEager the cluster has eager failover
- * @param clients beside which node each is; empty: it reaches all
- * @param claims what has to be told, so that nobody rewrites a story into another one
+ * @param isEmpty true if the scenario starts with empty disks, false if it starts with a healthy cluster
+ * @param isEager whether the cluster uses eager failover
+ * @param clients for each client, the node that it is located with, or empty if it can reach all nodes
+ * @param claims texts that the trace must contain, so that regenerating the trace cannot silently change what the
+ *     scenario shows
  */
 record StoryScript(
         int nodes,
@@ -27,9 +29,9 @@ record StoryScript(
     private static final Pattern BESIDE = Pattern.compile("one beside (n\\d)");
 
     /**
-     * Something that is done.
+     * One scheduled action.
      *
-     * @param nanos since the beginning, or since {@code after} was told for the first time
+     * @param nanos the delay from the start, or from the first trace line that contains {@code after}
      */
     record Step(long nanos, Optional<String> after, String deed) {}
 
@@ -46,7 +48,7 @@ record StoryScript(
                 lines.nodes, lines.seed, lines.isEmpty, lines.isEager, lines.clients, lines.steps, lines.claims);
     }
 
-    /** Until the last deed whose time is known before. */
+    /** Returns the time of the last step that is scheduled at a fixed time. */
     long lastNanos() {
         return steps.stream()
                 .filter(step -> step.after().isEmpty())
@@ -55,7 +57,7 @@ record StoryScript(
                 .orElse(0);
     }
 
-    /** What has been read so far. */
+    /** Accumulates the lines that have been parsed so far. */
     private static final class Lines {
         private int nodes = 3;
         private long seed = 1;

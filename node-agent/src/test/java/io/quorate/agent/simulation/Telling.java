@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What is written down of a story, line by line, each with its time and with who or what it is about. */
+/** Records the trace of a scenario. Each line has a time and a subject. */
 final class Telling {
     private static final int WIDTH = 140;
     private static final String MARGIN = " ".repeat(23);
@@ -21,7 +21,7 @@ final class Telling {
         this.events = events;
     }
 
-    /** The story begins: what was told before is not a part of it, and times count from here. */
+    /** Starts the trace. Earlier lines are discarded, and times are measured from now. */
     void begin() {
         lines.clear();
         zero = events.now();
@@ -42,17 +42,17 @@ final class Telling {
         }
     }
 
-    /** Once, as soon as a line with this text has been told. */
+    /** Runs the action once, as soon as a line that contains the text is recorded. */
     void when(String text, Runnable deed) {
         waiting.add(new Waiting(text, deed));
     }
 
-    /** What was waited for and never told. */
+    /** Returns the awaited texts that never appeared in the trace. */
     List<String> missed() {
         return waiting.stream().map(Waiting::text).toList();
     }
 
-    /** A moment of the world, as the story counts. */
+    /** Formats a simulated time relative to the start of the scenario. */
     String time(long nanos) {
         return String.format(Locale.ROOT, "%+9.3f s", (nanos - zero) / 1e9);
     }

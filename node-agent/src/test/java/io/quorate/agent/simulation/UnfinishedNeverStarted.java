@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-/** No server runs on a directory that a clone or a rewind has left half done. */
+/** Checks that no server runs on a data directory that a clone or rewind left incomplete. */
 final class UnfinishedNeverStarted implements Invariant {
     private final World world;
 

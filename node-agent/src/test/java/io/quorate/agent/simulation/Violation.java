@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-/** A promise that was broken. */
+/** Signals that an invariant was violated. */
 final class Violation extends AssertionError {
     private static final long serialVersionUID = 1;
 

@@ -9,14 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The WAL that a data directory holds, as a chain from its last record back to the first. Two hold the same as far as their chains are
- * the same objects.
+ * The WAL of a data directory, as a linked list from the last record back to the first. Two WALs have the same content
+ * as far as they share the same record objects.
  */
 final class Wal {
     private static final long FIRST = 0x1000000;
     private static final long RECORD = 0x100;
 
-    /** Of a database system that was just made. */
+    /** The WAL of a newly initialized database system. */
     static final Wal EMPTY = new Wal(null, new Timeline(1), 0, 0, 0);
 
     private final @Nullable Wal before;
@@ -33,12 +33,16 @@ final class Wal {
         this.epoch = epoch;
     }
 
-    /** @param write number of a client's write; 0 for a record of the server's own */
+    /**
+     * Returns this WAL with one more record.
+     *
+     * @param write the number of a client's write, or 0 for an internal record of the server
+     */
     Wal with(long write, long epoch) {
         return new Wal(this, timeline, length + 1, write, epoch);
     }
 
-    /** The record that ends a recovery begins the timeline. */
+    /** Returns this WAL with an end-of-recovery record, which starts the new timeline. */
     Wal promotedTo(Timeline next, long epoch) {
         return new Wal(this, next, length + 1, 0, epoch);
     }
@@ -51,7 +55,7 @@ final class Wal {
         return write;
     }
 
-    /** In which the last record was written. */
+    /** Returns the epoch in which the last record was written. */
     long epoch() {
         return epoch;
     }
@@ -68,12 +72,12 @@ final class Wal {
         return new Lsn(FIRST + RECORD * length);
     }
 
-    /** So many records take up. */
+    /** Returns the size in bytes of the given number of records. */
     static long bytes(int records) {
         return RECORD * records;
     }
 
-    /** The beginning of it, so many records long, or all of it. */
+    /** Returns the prefix with the given number of records, or the whole WAL if it is shorter. */
     Wal first(int records) {
         Wal at = this;
         while (at.length > records && at.before != null) {
@@ -86,7 +90,7 @@ final class Wal {
         return other.first(length) == this;
     }
 
-    /** What both have in common. */
+    /** Returns the common prefix of both WALs. */
     Wal sharedWith(Wal other) {
         Wal mine = first(other.length);
         Wal others = other.first(length);
@@ -97,7 +101,7 @@ final class Wal {
         return mine;
     }
 
-    /** Its records beyond the beginning, the oldest first. */
+    /** Returns the records after the given prefix, oldest first. */
     List<Wal> beyond(Wal beginning) {
         List<Wal> records = new ArrayList<>();
         for (Wal at = this; at != null && at.length > beginning.length; at = at.before) {

@@ -5,8 +5,9 @@ import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
 /**
- * A standby's connection to its primary. What the standby says on it arrives in its order, also when the standby has gone meanwhile. Each
- * of the two takes it for broken when it hears of its end, or nothing for {@link #LONGEST_SILENCE}.
+ * A standby's replication connection to its primary. The standby's messages arrive in order, even if the standby has
+ * gone down in the meantime. Each side considers the connection broken when it learns that it was closed, or receives
+ * nothing for {@link #LONGEST_SILENCE}.
  */
 final class WalStream {
     /** Matches wal_sender_timeout on the primary and the TCP timeouts of the standby's connection. */
@@ -22,7 +23,11 @@ final class WalStream {
     private long standbyHeard;
     private Optional<Integer> flushed = Optional.empty();
 
-    /** @param name the epoch that the standby connects in the name of; empty for one that nobody waits for */
+    /**
+     * Opens a connection.
+     *
+     * @param name the epoch that the standby identifies itself with, or empty for a standby that commits never wait for
+     */
     WalStream(World world, NodeId standby, Optional<Epoch> name, SimPostgres primary) {
         this.world = world;
         this.standby = standby;
@@ -37,7 +42,7 @@ final class WalStream {
         return standby;
     }
 
-    /** So many records the standby has for good, as far as it has said. */
+    /** Returns the number of records that the standby has reported as flushed. */
     Optional<Integer> flushed() {
         return flushed;
     }
@@ -46,7 +51,7 @@ final class WalStream {
         return name;
     }
 
-    /** The standby gets something. */
+    /** Records that the standby received data. */
     void received() {
         standbyHeard = world.events().now();
     }
@@ -59,7 +64,7 @@ final class WalStream {
         });
     }
 
-    /** The standby closes it. */
+    /** Closes the connection from the standby's side. */
     void close() {
         send(() -> primary.forget(this));
     }
@@ -74,12 +79,15 @@ final class WalStream {
         });
     }
 
-    /** The primary hears nothing any more. */
+    /** Returns true if the connection has timed out on the primary. */
     boolean isOverForPrimary() {
         return isSilentSince(primaryHeard);
     }
 
-    /** The standby hears nothing any more, or that nobody there knows of it. */
+    /**
+     * Returns true if the connection has timed out on the standby, or if the standby has learned that the primary no
+     * longer knows the connection.
+     */
     boolean isOverForStandby() {
         boolean isAnswered = world.network().isOpenBothWays(standby, primary.node);
         boolean isRefused = !primary.postmaster().equals(server) || !primary.knows(this);

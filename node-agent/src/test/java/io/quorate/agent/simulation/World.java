@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** A cluster and all that it lives in. One thread; one seed decides everything. */
+/** A simulated cluster and its environment. It runs on one thread and is fully determined by one seed. */
 final class World {
     private static final double DRIFT = 0.0009;
 
@@ -101,7 +101,7 @@ final class World {
         return founding;
     }
 
-    /** What is committed, whoever has heard of it. */
+    /** Returns the latest committed state, whether or not any node has applied it. */
     ClusterState newest() {
         return raft.newest();
     }
@@ -122,7 +122,7 @@ final class World {
         return Optional.ofNullable(byName.get(node)).map(Host::postgres);
     }
 
-    /** The servers of all other nodes that have one. */
+    /** Returns the servers of all other data nodes. */
     List<SimPostgres> others(NodeId node) {
         return Optional.ofNullable(others.get(node)).orElseThrow();
     }
@@ -143,7 +143,7 @@ final class World {
         return areErrorsOn;
     }
 
-    /** Operations fail now and then, and agents stand still in their midst. */
+    /** Makes operations fail at random, and agents stall in the middle of operations. */
     void beginErrors() {
         areErrorsOn = true;
     }
@@ -156,7 +156,7 @@ final class World {
         hangingSince.put(node, events.now());
     }
 
-    /** A probe has been waiting for as long as it is given. */
+    /** Returns true if writes have hung for longer than the timeout of the write probe. */
     boolean isHangNoticed(NodeId node) {
         Long since = hangingSince.get(node);
         return since != null && events.now() - since > 3000 * Dice.MS;
@@ -166,7 +166,7 @@ final class World {
         listener = whoListens;
     }
 
-    /** Something happened that a reader of a trace wants to know. */
+    /** Adds a line to the trace. */
     void tell(String line) {
         listener.accept(line);
     }

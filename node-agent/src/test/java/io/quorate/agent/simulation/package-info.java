@@ -1,6 +1,7 @@
 /**
- * Whole clusters in one thread and in a time of their own: N agents with the real loop, books, desks, lease clock and state machine, on
- * simulated clocks, networks, logs, guards, disks and PostgreSQL servers. A seed decides everything (decisions/0003).
+ * Deterministic simulation of whole clusters on one thread in simulated time. The agents run the real control loop,
+ * rule tables, request handlers, lease clock and state machine on simulated clocks, networks, Raft logs, guards, disks
+ * and PostgreSQL servers. A seed determines the whole run (decisions/0003).
  */
 @NullMarked
 package io.quorate.agent.simulation;

@@ -32,17 +32,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How many of those who do not show who they are can stay on the agents' port, and for how long: real sockets, real certificates. */
+/**
+ * Tests how many unauthenticated connections the agent API port keeps open, and for how long. Uses real sockets and
+ * certificates.
+ */
 class ApiDoorTest {
     private static final long DEADLINE_SECONDS = 30;
 
-    /** The port has room for 50. */
+    /** More than the port's limit of 50 unauthenticated connections. */
     private static final int MANY = 60;
 
-    /** Longer than any wait here: nobody goes by it. */
+    /** A timeout that is longer than any wait in these tests, so it never closes a connection. */
     private static final Duration LONG = Duration.ofMinutes(10);
 
-    /** On a busy machine a handshake takes its time; who is cut off by that tries again. */
+    /** A short timeout. A handshake can exceed it on a busy machine, in which case the client retries. */
     private static final Duration SHORT = Duration.ofSeconds(2);
 
     @TempDir
@@ -93,14 +96,17 @@ class ApiDoorTest {
         assertThat(agent.getState(false)).as("the agent that came first").isEqualTo(ConnectivityState.READY);
     }
 
-    /** One that has been answered. */
+    /** Returns a channel of an agent whose call has succeeded. */
     private ManagedChannel agent(String name) throws Exception {
         ManagedChannel channel = open(own.agent(name)::dial);
         assertThat(probe(channel).getNode()).isEqualTo("n1");
         return channel;
     }
 
-    /** One that has been refused, and stays: without a certificate, with that of another cluster, or without TLS. */
+    /**
+     * Returns a channel that stays open after its call was rejected. It has no certificate, has a certificate of
+     * another cluster, or does not use TLS.
+     */
     private ManagedChannel stranger(int number) {
         ManagedChannel channel = switch (number % 3) {
             case 0 -> open(dialled -> encrypted(dialled, client()));

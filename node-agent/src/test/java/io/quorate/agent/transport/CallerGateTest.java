@@ -60,7 +60,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the agents' port answers to whom: real sockets, real certificates. */
+/** Tests authentication and authorization on the agent API port with real sockets and certificates. */
 class CallerGateTest {
     private static final String CLUSTER = "demo";
 
@@ -128,7 +128,7 @@ class CallerGateTest {
         assertThat(changing).contains("Switchover", "Failover", "RemoveMember", "ChangeSettings", "Join");
     }
 
-    /** Whoever may look at a cluster could else hear what agents tell each other, and answer them. */
+    /** Otherwise a user with a viewer certificate could receive the messages between agents and respond to them. */
     @Test
     void no_agent_takes_a_person_at_the_address_of_a_node_for_that_node() throws Exception {
         File viewer = access(secrets, CLUSTER, Role.VIEWER, "grafana", Duration.ofDays(1));
@@ -214,7 +214,7 @@ class CallerGateTest {
                                 + "): each cluster has one, and all its nodes the same");
     }
 
-    /** No date keeps a node out, as the one who asks and as the one who is asked. */
+    /** An expired certificate never locks a node out, either as a client or as a server. */
     @Test
     void a_node_whose_certificate_has_ended_goes_on() throws Exception {
         NodeIdentity ended = new TestAuthority(directory).nodeWithEndedCertificate("n2");
@@ -258,7 +258,7 @@ class CallerGateTest {
                 .hasMessageStartingWith("UNAUTHENTICATED: the invitation for n5 was changed");
         assertThatThrownBy(() -> join(plaintext)).hasMessageStartingWith("UNAUTHENTICATED: n1 takes calls by TLS only");
         takesPlaintext.set(true);
-        assertThat(join(plaintext)).as("known by nothing that was shown").isEqualTo("nobody");
+        assertThat(join(plaintext)).as("a token sent without TLS does not identify the caller").isEqualTo("nobody");
     }
 
     @Test
@@ -299,7 +299,7 @@ class CallerGateTest {
             ManagedChannel alice = with(access(secrets, CLUSTER, Role.OPERATOR, "alice", Duration.ofDays(1)));
             assertThat(status(alice).getCluster()).isEqualTo(CLUSTER);
 
-            // The eldest had to go; the port has room for 50.
+            // The oldest connection was closed, because the port allows 50 unauthenticated connections.
             Socket eldest = silent.get(0);
             eldest.setSoTimeout(5000);
             assertThat(eldest.getInputStream().read()).isEqualTo(-1);
@@ -368,7 +368,7 @@ class CallerGateTest {
         return channel;
     }
 
-    /** Whatever it is, with an empty request. */
+    /** Calls the given method with an empty request. */
     private static <Q, A> boolean ask(ManagedChannel channel, MethodDescriptor<Q, A> method) {
         Q empty = method.parseRequest(InputStream.nullInputStream());
         return ClientCalls.blockingServerStreamingCall(

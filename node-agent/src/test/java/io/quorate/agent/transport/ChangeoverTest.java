@@ -14,7 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Agents go over to TLS, and any of them ends and starts at any moment, also between a question and what follows from its answers. */
+/**
+ * Tests the migration to TLS while agents stop and start at random moments, including between querying the other agents
+ * and acting on their responses.
+ */
 class ChangeoverTest {
     private static final int STEPS = 150;
 
@@ -46,10 +49,13 @@ class ChangeoverTest {
         }
         finish(nodes);
         assertThat(nodes).extracting(Node::stage).containsOnly(Stage.DONE);
-        assertThat(nodes).as("who takes plaintext at the end").noneMatch(Node::takesPlaintext);
+        assertThat(nodes).as("nodes that still accept plaintext at the end").noneMatch(Node::takesPlaintext);
     }
 
-    /** What an operator does, whatever has happened: secrets for everybody, and restarts, one after the other. */
+    /**
+     * Completes the migration from any state as an operator would: gives the secrets to all nodes and performs rolling
+     * restarts.
+     */
     private static void finish(List<Node> nodes) throws IOException {
         for (Node node : nodes) {
             node.hasAuthority = true;
@@ -79,7 +85,7 @@ class ChangeoverTest {
             for (Node to : nodes) {
                 boolean isOver = from == to || from.stage() == Stage.SILENT || to.stage() == Stage.SILENT;
                 assertThat(isOver || (from.stage().dialsTls() ? to.takesTls() : to.takesPlaintext()))
-                        .as("%s is heard by %s", from, to)
+                        .as("%s can connect to %s", from, to)
                         .isTrue();
             }
         }
@@ -89,7 +95,7 @@ class ChangeoverTest {
         private final Path state;
         private boolean hasAuthority;
         private boolean isUp;
-        /** Since its start; empty when it had no authority then. */
+        /** The migration state since the agent started, or empty if it had no CA certificate at that time. */
         private Optional<Changeover> changeover = Optional.empty();
 
         private List<Stage> heard = List.of();

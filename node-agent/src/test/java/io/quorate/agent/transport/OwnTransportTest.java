@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** In which order an agent may have spoken plaintext and TLS, and how it speaks at its next start. */
+/** Tests which transport an agent uses at startup, depending on its earlier use of plaintext and TLS. */
 class OwnTransportTest {
     @TempDir
     private Path root;
@@ -51,7 +51,7 @@ class OwnTransportTest {
 
         assertThat(OwnTransport.of(config(true), false).stage()).isEqualTo(Stage.PLAINTEXT);
 
-        // The others still speak plaintext only: it would be cut off.
+        // The other agents still use only plaintext, so using only TLS would isolate this agent.
         assertThat(OwnTransport.of(config(false), false).stage()).isEqualTo(Stage.LISTENS);
     }
 
@@ -70,7 +70,7 @@ class OwnTransportTest {
 
     @Test
     void who_joins_speaks_as_the_members_do_whatever_it_spoke_before() throws Exception {
-        // Started with --bootstrap by mistake, or a member of another cluster before.
+        // The node was started with --bootstrap by mistake, or was previously a member of another cluster.
         assertThat(OwnTransport.of(config(false), true).stage()).isEqualTo(Stage.DONE);
 
         try (ApiServer member = member(AgentTransport.plaintext())) {
@@ -102,7 +102,7 @@ class OwnTransportTest {
         assertThat(early.goOn(List.of(), true))
                 .hasValueSatisfying(told -> assertThat(told).contains("has an authority by now: restart it"));
         assertThat(OwnTransport.of(config(true), false).goOn(List.of(), true))
-                .as("plaintext is meant")
+                .as("plaintext is configured explicitly")
                 .isEmpty();
 
         try (ApiServer other = member(AgentTransport.plaintext())) {
@@ -116,7 +116,7 @@ class OwnTransportTest {
     void a_full_disk_keeps_no_agent_from_its_start_that_has_a_certificate() throws Exception {
         OwnTransport.of(config(false), true);
         byte[] before = Files.readAllBytes(root.resolve("state/tls/node.pem"));
-        // In the way of whatever would be written.
+        // This directory makes any attempt to write the certificate fail.
         Files.createDirectories(root.resolve("state/tls/node.pem.next/x"));
 
         assertThat(OwnTransport.of(config(false), false).stage()).isEqualTo(Stage.DONE);
@@ -133,7 +133,7 @@ class OwnTransportTest {
         Files.write(file, Arrays.copyOf(whole, whole.length / 2));
         assertThat(OwnTransport.of(config(false), false).stage()).isEqualTo(Stage.DONE);
 
-        // What was made has to be whole: without the key there is nothing else.
+        // The regenerated file must be complete, because without the CA key it cannot be regenerated again.
         Path elsewhere = Files.move(key, root.resolve("elsewhere"));
         assertThat(OwnTransport.of(config(false), false).stage()).isEqualTo(Stage.DONE);
         Files.write(file, Arrays.copyOf(whole, whole.length / 2));

@@ -36,9 +36,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who gets an answer on the Raft port: real sockets, real certificates, Ratis behind them. */
+/** Tests which clients the Raft port accepts, with real sockets, real certificates and Ratis. */
 class RaftPortTest {
-    /** How HTTP/2 begins, with empty settings; a server answers with its own. */
+    /** The HTTP/2 connection preface with an empty SETTINGS frame. A server responds with its own settings. */
     private static final byte[] GREETING =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
@@ -81,13 +81,13 @@ class RaftPortTest {
 
         assertThat(answers(of(node(secrets, "demo", "n2")))).as("a node").isTrue();
         assertThat(answers(of(new TestAuthority(directory).nodeWithEndedCertificate("n2"))))
-                .as("a node whose certificate has ended")
+                .as("a node with an expired certificate")
                 .isTrue();
         assertThat(answers(of(node(secrets, "test", "n2"))))
-                .as("of another cluster")
+                .as("a node of another cluster")
                 .isFalse();
         assertThat(answers(of(node(others, "demo", "n2"))))
-                .as("of another authority")
+                .as("a node with a certificate from another CA")
                 .isFalse();
         assertThat(answers(of(Role.OPERATOR))).as("an operator").isFalse();
         assertThat(answers(of(Role.VIEWER))).as("a viewer").isFalse();
@@ -114,7 +114,7 @@ class RaftPortTest {
 
             early.setSoTimeout(SILENCE_MILLIS);
             while (early.getInputStream().read() != -1) {
-                // What was still on its way.
+                // Discard the data that was still in transit.
             }
         }
     }
@@ -126,11 +126,12 @@ class RaftPortTest {
             for (int i = 0; i < 200; i++) {
                 silent.add(plaintext());
                 if (i % 2 == 0) {
-                    // Half a record of TLS.
+                    // An incomplete TLS record.
                     silent.get(i).getOutputStream().write(new byte[] {0x16, 3, 1, 2, 0, 1});
                 }
             }
-            // The port has room for 50. The eldest had to go, and not only because it was silent for 10 s.
+            // The port allows 50 unauthenticated connections. The oldest was closed because of that limit, before the
+            // 10 s idle timeout.
             assertThat(isEnded(silent.get(0), new byte[0], SHORT_MILLIS)).isTrue();
             for (String noise : List.of("GET / HTTP/1.1\r\n\r\n", "\u0016\u007f\u007f\u007f\u007f\0\0\0", "\0\0\0\0")) {
                 try (Socket socket = plaintext()) {
@@ -148,7 +149,7 @@ class RaftPortTest {
         }
     }
 
-    /** It would have to be unpacked into /tmp, where nothing may be run on many machines. */
+    /** Native code would have to be extracted to /tmp, which is mounted noexec on many machines. */
     @Test
     void tls_needs_no_native_code() throws Exception {
         assertThat(answers(of(node(secrets, "demo", "n2")))).isTrue();
@@ -158,7 +159,7 @@ class RaftPortTest {
                 .doesNotContain("tcnative");
     }
 
-    /** Whatever was answered before, if anything. */
+    /** Returns true if the server closes the connection, regardless of what it sends first. */
     private static boolean isEnded(Socket socket, byte[] sent, int millis) throws IOException {
         socket.setSoTimeout(millis);
         try {
@@ -197,7 +198,7 @@ class RaftPortTest {
             socket.getOutputStream().write(GREETING);
             return socket.getInputStream().read() != -1;
         } catch (SocketTimeoutException e) {
-            throw new AssertionError("neither answered nor ended", e);
+            throw new AssertionError("the server neither responded nor closed the connection", e);
         } catch (IOException ended) {
             return false;
         }

@@ -16,21 +16,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The authority of one cluster, and agents that have it.
+ * The certificate authority (CA) of a test cluster, and a factory for agents that use it.
  *
- * @param directory of its own
+ * @param directory a directory used only by this CA
  */
 public record TestAuthority(Path directory) {
     private static final String CLUSTER = "demo";
 
-    /** A new one. */
+    /** Creates a new CA in the directory. */
     public static TestAuthority in(Path directory) throws IOException {
         assertThat(Authority.make(Files.createDirectories(directory.resolve("secrets"))))
                 .hasSize(2);
         return new TestAuthority(directory);
     }
 
-    /** What everybody may know. */
+    /** Returns the file with the public CA certificates. */
     public Path certificates() {
         return directory.resolve("secrets").resolve(Authority.CERTIFICATES);
     }
@@ -44,12 +44,15 @@ public record TestAuthority(Path directory) {
                 authority(), CLUSTER, name, List.of("node." + CLUSTER + ".quorate"), directory.resolve(name));
     }
 
-    /** How an agent speaks that takes TLS only. */
+    /** Returns the transport of an agent that accepts only TLS. */
     public AgentTransport agent(String name) throws Exception {
         return AgentTransport.tls(node(name), name, true, () -> false);
     }
 
-    /** As one of a company's authority may be: it has an end, and that was yesterday. The node cannot make another one. */
+    /**
+     * Returns a node whose certificate expired yesterday, as can happen with a corporate CA. The node cannot issue a
+     * new certificate.
+     */
     public NodeIdentity nodeWithEndedCertificate(String name) throws Exception {
         Path own = Files.createDirectories(directory.resolve(name + "-ended"));
         Instant yesterday = Instant.now().minus(Duration.ofDays(1));

@@ -131,7 +131,7 @@ public class ServerUpgradeTest {
         return ((ActionResult.Failed<Findings>) result).reason();
     }
 
-    /** Says what it is told to, and notes what it is asked. */
+    /** A stub that returns the configured results and records its calls. */
     private static final class Server implements MajorUpgrade {
         private final List<String> done = new ArrayList<>();
         private List<String> obstacles = List.of();

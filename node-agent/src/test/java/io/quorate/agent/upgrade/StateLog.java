@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** A log of one node that begins with any state, and may lose answers. */
+/** A single-node Raft log that starts from a given state and can drop replies. */
 public final class StateLog implements ClusterLog {
     private AppliedState applied;
     private int lost;

@@ -216,7 +216,7 @@ class UpgradeReadinessIT {
         Findings unused = upgrade();
         assertThat(obstaclesOf(restore, true)).isEmpty();
 
-        // Restored data get the present postgresql.auto.conf, and retained data have their own.
+        // Restored data gets the current postgresql.auto.conf, whereas retained data has its own.
         a.execute("ALTER SYSTEM SET wal_decode_buffer_size = '1MB'");
         assertThat(obstaclesOf(restore, true)).contains("PostgreSQL 14", "wal_decode_buffer_size");
         assertThat(obstaclesOf(back, true)).isEmpty();

@@ -13,12 +13,13 @@ import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * What the nodes say of backups, dumps and the archive, taken together. Ages are milliseconds; what nobody knows is empty.
+ * The combined reports of all nodes on backups, dumps and the WAL archive. Ages are in milliseconds, and unknown values
+ * are empty.
  *
- * @param areWanted the settings of all nodes ask for backups
- * @param archiveLag bytes of the primary's WAL that its archive lacks; empty without one
- * @param work what nodes do now, for people
- * @param alarms by their names, such as {@code proof_failed}
+ * @param areWanted true if the cluster-wide settings enable backups
+ * @param archiveLag the bytes of the primary's WAL that have not been archived; empty without an archive
+ * @param work descriptions of the jobs that the nodes are running
+ * @param alarms the names of the active alarms, such as {@code proof_failed}
  */
 public record BackupState(
         boolean areWanted,
@@ -33,7 +34,7 @@ public record BackupState(
     private static final long HOUR = 60 * MINUTE;
     private static final long DAY = 24 * HOUR;
 
-    /** Empty where there are neither backups nor dumps, and no archive is stuck. */
+    /** Returns the backup state, or empty if neither backups nor dumps are configured and no archiver is stuck. */
     public static Optional<BackupState> of(ClusterStatus status) {
         List<MemberStatus> telling = new ArrayList<>();
         for (MemberStatus member : status.getMembersList()) {
@@ -44,7 +45,10 @@ public record BackupState(
         return telling.isEmpty() ? Optional.empty() : Optional.of(of(status, telling));
     }
 
-    /** A proof of a node that is gone has been made all the same; one of other data says nothing. */
+    /**
+     * Combines the members' reports. A verification by a node that is now unreachable still counts, but one of a
+     * different database system does not.
+     */
     private static BackupState of(ClusterStatus status, List<MemberStatus> telling) {
         List<MemberStatus> present = telling.stream()
                 .filter(member -> member.getStatus().getSystemIdentifier() == status.getSystemIdentifier())
@@ -103,7 +107,10 @@ public record BackupState(
                         && member.getStatus().hasBackups());
     }
 
-    /** Bytes of the primary's WAL that its archive lacks; empty without one, and when that is not known. */
+    /**
+     * Returns the bytes of the primary's WAL that have not been archived, or empty if there is no archive or the amount
+     * is unknown.
+     */
     public static Optional<Long> archiveLag(ClusterStatus status) {
         return status.getMembersList().stream()
                 .filter(member ->
@@ -115,15 +122,15 @@ public record BackupState(
                 .findFirst();
     }
 
-    /** One line for people. */
+    /** Returns a one-line summary for display. */
     public String words() {
         List<String> parts = new ArrayList<>();
         if (areWanted) {
-            parts.add("last backup: " + backupAge.map(BackupState::ago).orElse("none known"));
-            parts.add("last proved backup: " + proofAge.map(BackupState::ago).orElse("none"));
+            parts.add("last backup: " + backupAge.map(BackupState::ago).orElse("unknown"));
+            parts.add("last verified backup: " + proofAge.map(BackupState::ago).orElse("none"));
         }
         dumpAge.ifPresent(age -> parts.add("last dump: " + ago(age)));
-        archiveLag.ifPresent(bytes -> parts.add("archive lacks " + ByteText.of(bytes)));
+        archiveLag.ifPresent(bytes -> parts.add("archive lag: " + ByteText.of(bytes)));
         return parts.isEmpty() ? "no backups" : String.join(", ", parts);
     }
 

@@ -14,21 +14,27 @@ import java.util.Optional;
  * @param before who was primary until then; empty where the history begins
  */
 public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss) {
-    /** The digits of an epoch from the tenth on count the recoveries of a lost majority. */
+    /**
+     * The epoch increment for each quorum recovery. The decimal digits of an epoch from the tenth upwards count the
+     * recoveries.
+     */
     private static final long PER_RECOVERY = 1_000_000_000;
 
-    /** The log records the bytes that are known to be lost, so 0 alone does not mean "nothing". */
+    /**
+     * The data loss of a promotion. The Raft log records only the bytes that are known to be lost, so 0 alone does not
+     * mean that nothing was lost.
+     */
     public enum Loss {
-        /** There was no primary before. */
+        /** There was no previous primary. */
         FIRST,
         NOTHING,
-        /** WAL was given up that no client had been told of. */
+        /** WAL was discarded, but it contained no acknowledged commit. */
         UNACKNOWLEDGED,
         NOT_KNOWN,
         WRITES
     }
 
-    /** The newest first. */
+    /** Returns the start of every epoch in the history, newest first. */
     public static List<EpochBegin> of(ClusterHistory history, Durability durability) {
         List<EpochBegin> epochs = new ArrayList<>();
         Optional<Promotion> before = Optional.empty();

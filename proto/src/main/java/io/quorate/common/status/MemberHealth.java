@@ -8,7 +8,10 @@ import io.quorate.proto.v1.NodeRole;
 import io.quorate.proto.v1.NodeStatus;
 import java.util.Optional;
 
-/** What a member's agent has found in its PostgreSQL. An agent of an earlier version reports nothing, which is not a failure. */
+/**
+ * The health findings that a member's agent reports about its PostgreSQL server. An older agent reports none, which is
+ * not a failure.
+ */
 public final class MemberHealth {
     private final NodeStatus status;
     private final boolean includesDetails;
@@ -18,7 +21,7 @@ public final class MemberHealth {
         this.includesDetails = includesDetails;
     }
 
-    /** Ignores the last report of a member that is unreachable. */
+    /** Returns the findings of the member. The last report of an unreachable member is ignored. */
     public static MemberHealth of(MemberStatus member) {
         return new MemberHealth(
                 MemberView.of(member).isIn(MemberState.UNREACHABLE)

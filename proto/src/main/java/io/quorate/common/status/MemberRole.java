@@ -2,12 +2,12 @@ package io.quorate.common.status;
 
 import io.quorate.proto.v1.NodeRole;
 
-/** What a node is, in the words of {@code clusterctl status}. */
+/** The role of a node, as {@code clusterctl status} shows it. */
 public enum MemberRole {
     PRIMARY("primary"),
     STANDBY("standby"),
     WITNESS("witness"),
-    /** Nothing was heard of the node lately, or it does not know itself. */
+    /** The node has not reported recently, or does not know its own role. */
     UNKNOWN("unknown");
 
     private final String word;
@@ -16,7 +16,7 @@ public enum MemberRole {
         this.word = word;
     }
 
-    /** The word in tables and JSON. */
+    /** Returns the name that tables and JSON use. */
     public String word() {
         return word;
     }

@@ -3,7 +3,7 @@ package io.quorate.common.status;
 import io.quorate.proto.v1.NodeState;
 import java.util.Optional;
 
-/** What a node is doing, in the words of {@code clusterctl status}. */
+/** The state of a node, as {@code clusterctl status} shows it. */
 public enum MemberState {
     RUNNING("running"),
     STREAMING("streaming"),
@@ -21,12 +21,15 @@ public enum MemberState {
         this.word = word;
     }
 
-    /** The word in tables and JSON. */
+    /** Returns the name that tables and JSON use. */
     public String word() {
         return word;
     }
 
-    /** Empty when the node does not know its state, or this client does not know the word. */
+    /**
+     * Converts the protobuf state. Returns empty if the node does not know its state, or this client does not know the
+     * value.
+     */
     public static Optional<MemberState> of(NodeState state) {
         return switch (state) {
             case NODE_STATE_RUNNING -> Optional.of(RUNNING);

@@ -7,16 +7,16 @@ import io.quorate.proto.v1.NodeStatus;
 import java.util.Optional;
 
 /**
- * One member as status shows it. Of a node that was not heard of lately only the recorded facts are told: what it was
- * doing then is no answer to what it is doing now.
+ * One member as the status shows it. For a node that has not reported recently, only the recorded attributes are shown,
+ * because its last report says nothing about its current state.
  *
- * @param lsn end of the WAL that it holds, as PostgreSQL prints it
- * @param lagBytes WAL that it has not yet received of the primary's
- * @param upstream node that it receives from
- * @param endpoint where its agent's API listens
- * @param postgres where its PostgreSQL listens; empty for a witness
- * @param operation the long operation under way
- * @param cause why its PostgreSQL does not come up or does not stream, or why its last operation failed
+ * @param lsn the end of the node's WAL, formatted as PostgreSQL prints it
+ * @param lagBytes how much of the primary's WAL the node has not received yet
+ * @param upstream the node that it streams from
+ * @param endpoint the address of its agent's API
+ * @param postgres the address of its PostgreSQL server; empty for a witness
+ * @param operation the long-running operation in progress
+ * @param cause why its server does not start or does not stream, or why its last operation failed
  */
 public record MemberView(
         String name,
@@ -30,7 +30,8 @@ public record MemberView(
         Optional<String> postgres,
         Optional<String> operation,
         Optional<String> cause) {
-    // Nodes report twice a second: this is the backstop for a stale word of the answering node.
+    // Nodes report twice a second. This limit is a safeguard in case the responding agent still calls a silent node
+    // reachable.
     private static final long MAX_AGE_MS = 10_000;
 
     public static MemberView of(MemberStatus member) {
@@ -78,7 +79,10 @@ public record MemberView(
                 Optional.empty());
     }
 
-    /** A witness stays one whether it is heard of or not; what a data node is only it can tell. */
+    /**
+     * Returns the role that follows from the member's record alone. A witness is always a witness, but only a data node
+     * itself can report its role.
+     */
     private static MemberRole recordedRole(MemberStatus member) {
         return member.getMember().getKind() == MemberKind.MEMBER_KIND_WITNESS ? MemberRole.WITNESS : MemberRole.UNKNOWN;
     }
@@ -87,18 +91,18 @@ public record MemberView(
         return Optional.of(value).filter(text -> !text.isEmpty());
     }
 
-    /** Does it do what a member of a healthy cluster does? */
+    /** Returns true if the member is in the state that its role has in a healthy cluster. */
     public boolean isWell() {
         return switch (role) {
             case PRIMARY -> isIn(MemberState.RUNNING);
-            // It has no PostgreSQL that could be in a wrong state.
+            // A witness has no PostgreSQL server that could be in a wrong state.
             case WITNESS -> !isIn(MemberState.UNREACHABLE);
             case STANDBY -> isIn(MemberState.STREAMING);
             case UNKNOWN -> false;
         };
     }
 
-    /** Is it known to be in this state? */
+    /** Returns true if the member is known to be in the given state. */
     public boolean isIn(MemberState expected) {
         return state.filter(expected::equals).isPresent();
     }

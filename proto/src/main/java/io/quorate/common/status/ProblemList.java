@@ -17,18 +17,23 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Everything that is wrong, each with what to do: what agents report, and what follows from the status itself. */
+/**
+ * Collects all problems with their hints: those that the agents report, and those that follow from the status itself.
+ */
 public final class ProblemList {
     private static final double MS_PER_SECOND = 1_000.0;
 
     private ProblemList() {}
 
-    /** What keeps clients from writing first, then as the agents order it: by harm. */
+    /**
+     * Returns the problems, starting with those that prevent writes, followed by the others in the agents' order of
+     * severity.
+     */
     public static List<Problem> of(ClusterStatus status) {
         return all(status).stream().filter(problem -> !problem.getNote()).toList();
     }
 
-    /** What harms nobody. */
+    /** Returns the notes, which are informational and harmless. */
     public static List<Problem> notesOf(ClusterStatus status) {
         return all(status).stream().filter(Problem::getNote).toList();
     }
@@ -63,18 +68,21 @@ public final class ProblemList {
             problems.add(problem(
                     "",
                     ProblemCode.STATUS_UNCONFIRMED,
-                    "no majority confirmed this status: it is what the reachable agents know",
+                    "no majority confirmed this status: it shows only what the reachable agents know",
                     reach(status)));
         } else if (status.getPrimary().isEmpty() && !isToldWithoutPrimary(status)) {
-            problems.add(problem("", ProblemCode.NO_PRIMARY, "no primary: nothing can be written"));
+            problems.add(problem("", ProblemCode.NO_PRIMARY, "no primary: the cluster accepts no writes"));
         } else if (!status.getPrimary().isEmpty()) {
             WritablePrimary.clusterObstacle(status)
-                    .ifPresent(why -> problems.add(problem("", ProblemCode.WRITES_BLOCKED, "writes wait: " + why)));
+                    .ifPresent(why -> problems.add(problem("", ProblemCode.WRITES_BLOCKED, "writes are blocked: " + why)));
         }
         return problems;
     }
 
-    /** The agent knows more: who held the lease, and why nobody is chosen. */
+    /**
+     * Returns true if the agent has already reported that there is no primary. Its report is preferred, because it says
+     * which node held the lease and why no node is promoted.
+     */
     private static boolean isToldWithoutPrimary(ClusterStatus status) {
         return status.getProblemsList().stream()
                 .anyMatch(problem -> problem.getNode().isEmpty()
@@ -90,14 +98,14 @@ public final class ProblemList {
         return missing.isEmpty()
                 ? ProblemCode.STATUS_UNCONFIRMED.hint("")
                 : Hint.of(
-                        "start the agents of " + missing + "; without a majority "
-                                + (isPaused
-                                        ? "nothing but the paused primary goes on"
-                                        : "no node stays or becomes primary"),
+                        "start the agents of " + missing + "; without a majority, " + (isPaused ? "only the paused primary keeps running" : "no node can remain or become the primary"),
                         Hint.SHOW_AGENT_STATUS);
     }
 
-    /** What the node says itself; what its state says only if nobody explained it. */
+    /**
+     * Returns the problems that the node itself reports. A problem is derived from the node's state only if no report
+     * explains that state.
+     */
     private static List<Problem> ofMember(MemberStatus member, ClusterStatus status) {
         String name = member.getMember().getName();
         MemberView view = MemberView.of(member);
@@ -112,7 +120,7 @@ public final class ProblemList {
                         .anyMatch(problem -> problem.getNode().equals(name));
         if (!isExplained) {
             view.state()
-                    // Without a primary there is nobody to stream from.
+                    // Without a primary, a fenced node has no server to stream from, so that is not a separate problem.
                     .filter(state ->
                             state != MemberState.FENCED || !status.getPrimary().isEmpty())
                     .flatMap(state -> fromState(name, state, member))
@@ -121,7 +129,10 @@ public final class ProblemList {
         return problems;
     }
 
-    /** The agent that answers tells it with a remedy, of that node or as the reason of something worse. */
+    /**
+     * Returns true if the responding agent has already listed this problem with a hint, either for that node or as the
+     * cause of a cluster-wide problem.
+     */
     private static boolean isListed(ClusterStatus status, String node, String what) {
         return status.getProblemsList().stream()
                 .filter(problem ->
@@ -132,17 +143,17 @@ public final class ProblemList {
     private static Optional<Problem> fromState(String name, MemberState state, MemberStatus member) {
         return switch (state) {
             case UNREACHABLE ->
-                Optional.of(problem(name, ProblemCode.NODE_UNREACHABLE, "not reachable" + lastHeard(member)));
+                Optional.of(problem(name, ProblemCode.NODE_UNREACHABLE, "the node is unreachable" + lastHeard(member)));
             case STOPPED -> Optional.of(problem(name, ProblemCode.POSTGRES_STOPPED, "PostgreSQL is stopped"));
             case FENCED ->
-                Optional.of(problem(name, ProblemCode.NODE_FENCED, "fenced: it accepts no writes and does not stream"));
+                Optional.of(problem(name, ProblemCode.NODE_FENCED, "the node is fenced: it accepts no writes and does not stream WAL"));
             case RUNNING, STREAMING, CATCHING_UP, CLONING, REWINDING, STARTING -> Optional.empty();
         };
     }
 
     private static String lastHeard(MemberStatus member) {
         return member.hasStatus()
-                ? String.format(Locale.ROOT, ", last heard of %.1f s ago", member.getAgeMs() / MS_PER_SECOND)
+                ? String.format(Locale.ROOT, ", last report %.1f s ago", member.getAgeMs() / MS_PER_SECOND)
                 : "";
     }
 

@@ -7,11 +7,14 @@ import io.quorate.proto.v1.PauseState;
 import io.quorate.proto.v1.SyncReplication;
 import java.util.Optional;
 
-/** Whether clients can write, as far as one status tells. */
+/** Determines from one cluster status whether clients can write. */
 public final class WritablePrimary {
     private WritablePrimary() {}
 
-    /** Has the holder of the lease shown that it has all that was acknowledged before? No client is admitted earlier. */
+    /**
+     * Returns true if the epoch is established, meaning that the lease holder has shown that it has all previously
+     * acknowledged writes. No client connection is accepted before that.
+     */
     public static boolean isEstablished(ClusterStatus status) {
         return status.hasSync()
                 && status.hasLease()
@@ -19,12 +22,15 @@ public final class WritablePrimary {
                 && status.getSync().getHolder().equals(status.getLease().getHolder());
     }
 
-    /** How many standbys hold each acknowledged write, by the recorded promises; 0 when the holder is alone. */
+    /**
+     * Returns how many standbys have each acknowledged write, derived from the number of promises that an election
+     * needs. Returns 0 if there is no synchronous standby.
+     */
     public static int acknowledgements(SyncReplication sync) {
         return sync.getMembersCount() == 0 ? 0 : sync.getMembersCount() - sync.getPromises() + 1;
     }
 
-    /** What is in the way of the next write; empty when nothing is. */
+    /** Returns the reason why clients cannot write now, or empty if they can. */
     public static Optional<String> obstacle(ClusterStatus status) {
         return obstacle(status, MemberHealth.ofPrimary(status));
     }
@@ -43,39 +49,44 @@ public final class WritablePrimary {
         return primaryHealth.uncertainty().map(why -> "on " + status.getPrimary() + ", " + why);
     }
 
-    /** Considers the lease, the epoch and the standbys, but not what the primary's PostgreSQL refuses. */
+    /**
+     * Returns the reason why clients cannot write, considering only the lease, the epoch and the standbys, and not the
+     * health of the primary's PostgreSQL server.
+     */
     public static Optional<String> clusterObstacle(ClusterStatus status) {
         if (!status.hasLease()) {
-            return Optional.of("no primary: nobody holds the lease");
+            return Optional.of("no primary: no node holds the lease");
         }
         String holder = status.getLease().getHolder();
         if (!status.getPrimary().equals(holder)) {
-            return Optional.of("no primary: " + holder + " holds the lease of epoch "
-                    + status.getLease().getEpoch() + ", and does not say that it is primary");
+            return Optional.of("no primary: " + holder + " holds the lease of epoch " + status.getLease().getEpoch() + ", but does not report that it is the primary");
         }
         if (hasRunOut(status)) {
-            return Optional.of("the lease of " + holder + " has run out");
+            return Optional.of("the lease of " + holder + " has expired");
         }
         if (!isEstablished(status)) {
             return Optional.of(
-                    "epoch " + status.getLease().getEpoch() + " is not established: " + holder + " admits no client");
+                    "epoch " + status.getLease().getEpoch() + " is not established yet: " + holder + " does not accept connections");
         }
         if (refusesClients(status, holder)) {
-            return Optional.of(holder + " does not admit clients yet");
+            return Optional.of(holder + " does not accept connections yet");
         }
         return lacksStandbys(status)
-                ? Optional.of("too few standbys stream: " + holder + " acknowledges nothing (durability strict)")
+                ? Optional.of("too few standbys are streaming: " + holder + " acknowledges no commits (durability strict)")
                 : Optional.empty();
     }
 
-    /** In a pause the lease has no end. */
+    /** Returns true if the lease has expired. A lease does not expire while the cluster is paused. */
     private static boolean hasRunOut(ClusterStatus status) {
         return status.getPause().getKind() == PauseState.Kind.KIND_RUNNING
                 && status.hasLeaseRemainingMs()
                 && status.getLeaseRemainingMs() <= 0;
     }
 
-    /** Agents of older versions do not tell; theirs admit clients some milliseconds after the epoch is established. */
+    /**
+     * Returns true if the lease holder reports that it does not accept clients yet. Older agents do not report this,
+     * and accept clients a few milliseconds after the epoch is established.
+     */
     private static boolean refusesClients(ClusterStatus status, String holder) {
         return status.getMembersList().stream()
                 .filter(member -> member.getMember().getName().equals(holder))

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Transactions over lists happened as if one after the other, in an order that agrees with real time, as far as the isolation that each
- * ran under promises that. Reads of standbys, and of a primary that was superseded before, may be of the past, but of one moment of it:
- * they must have seen a beginning of each list, and whatever came before anything that they saw.
+ * Checks that list-append transactions are equivalent to a serial order that agrees with real time, to the extent that
+ * their isolation level guarantees this. Reads on standbys and on superseded primaries may be stale, but must be
+ * consistent snapshots: they must see a prefix of each list, and everything that preceded anything that they saw.
  */
 public final class AppendChecker implements Checker {
     @Override
@@ -51,7 +51,10 @@ public final class AppendChecker implements Checker {
         return findings.result(name(), graph.size() + " transactions without an anomaly");
     }
 
-    /** A list that nobody read in the end may have lost what was acknowledged. */
+    /**
+     * Marks the result as inconclusive if a list was not read after its last acknowledged append, because that append
+     * could have been lost unnoticed.
+     */
     private static void doubt(Epochs epochs, Transactions transactions, Findings findings) {
         Map<Long, Long> lastAppend = new HashMap<>();
         transactions.writes().forEach((element, write) -> {

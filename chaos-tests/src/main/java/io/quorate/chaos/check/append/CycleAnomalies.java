@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Finds and names cycles, the worst of each component; a component that contains one that was told already tells nothing new. */
+/**
+ * Finds and classifies dependency cycles, reporting the most severe one in each strongly connected component. A
+ * component that contains an already reported one is skipped.
+ */
 final class CycleAnomalies {
     private static final int WRITES = Kind.OVERWRITTEN.bit();
     private static final int READS = WRITES | Kind.READ.bit();
@@ -17,10 +20,13 @@ final class CycleAnomalies {
     private static final int MISSED = Kind.READ_BEFORE.bit() | Kind.SNAPSHOT_BEFORE.bit();
     private static final int TIME = Kind.REAL_TIME.bit();
 
-    /** A kind of cycle: one step of the first kinds, the others of the rest. */
+    /**
+     * A class of cycle, which has one edge of the kinds in {@code first} and all other edges of the kinds in
+     * {@code rest}.
+     */
     private record Level(Anomaly anomaly, int first, int rest) {}
 
-    /** From the worst on. */
+    /** The classes of cycle, most severe first. */
     private static final List<Level> LEVELS = List.of(
             new Level(Anomaly.G0, WRITES, WRITES),
             new Level(Anomaly.G1C, Kind.READ.bit(), READS),

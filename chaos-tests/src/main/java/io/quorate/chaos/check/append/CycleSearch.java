@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Looks for a short cycle inside of one component. In large ones only from the most promising starting points, which are enough to convict. */
+/**
+ * Searches for a short cycle within one strongly connected component. In a large component, only the most promising
+ * starting edges are tried, which is enough to detect an anomaly.
+ */
 final class CycleSearch {
     private static final int STARTS = 200;
 
@@ -24,7 +27,10 @@ final class CycleSearch {
         this.component = new HashSet<>(component);
     }
 
-    /** The shortest found that takes one dependency of {@code first}, then any of {@code rest} back to where it began. */
+    /**
+     * Returns the shortest cycle found that starts with one dependency of the kinds in {@code first}, and continues
+     * with dependencies of the kinds in {@code rest}.
+     */
     Optional<List<Dependency>> shortest(int first, int rest) {
         List<Dependency> best = List.of();
         for (Dependency start : starts(first)) {
@@ -39,7 +45,10 @@ final class CycleSearch {
         return best.isEmpty() ? Optional.empty() : Optional.of(best);
     }
 
-    /** Those that lead furthest back in time come first: what orders against the clock is in the shortest cycles. */
+    /**
+     * Returns the starting edges, beginning with those that lead furthest back in time. Edges that contradict real time
+     * tend to be in the shortest cycles.
+     */
     private List<Dependency> starts(int kinds) {
         return component.stream()
                 .flatMap(node -> graph.from(node).stream())
@@ -84,7 +93,10 @@ final class CycleSearch {
         return cycle;
     }
 
-    /** The same way with several steps replaced by one where real time allows that: the graph has such steps only where nothing lies between. */
+    /**
+     * Shortens the path by replacing several edges with one real-time edge where possible. The graph itself has
+     * real-time edges only between directly consecutive transactions.
+     */
     private List<Dependency> throughTime(List<Dependency> way) {
         List<Dependency> shorter = new ArrayList<>();
         for (int i = 0; i < way.size(); i++) {

@@ -5,13 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Transactions and what orders them. For one thread. */
+/** A graph of transactions and the dependencies between them. Not thread-safe. */
 final class DependencyGraph {
     private final List<Attempt> transactions;
     private final Predicate<Attempt> mayReadPast;
     private final List<List<Dependency>> from = new ArrayList<>();
 
-    /** @param mayReadPast of which real time says nothing */
+    /**
+     * Creates a graph without edges.
+     *
+     * @param mayReadPast selects the transactions that may have read a stale snapshot, which real time does not order
+     */
     DependencyGraph(List<Attempt> transactions, Predicate<Attempt> mayReadPast) {
         this.transactions = List.copyOf(transactions);
         this.mayReadPast = mayReadPast;
@@ -30,7 +34,7 @@ final class DependencyGraph {
         return !mayReadPast.test(transaction(number));
     }
 
-    /** Whether real time puts the one before the other. */
+    /** Returns true if the first transaction precedes the second in real time. */
     boolean isBefore(int one, int other) {
         return transaction(one).isBefore(transaction(other)) && hasTime(one) && hasTime(other);
     }

@@ -11,10 +11,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Draws the graph of the transactions that took effect: those that succeeded, and those of unknown outcome one of whose elements was read. */
+/**
+ * Builds the dependency graph of the transactions that took effect: those that succeeded, and those with an unknown
+ * outcome of which an element was read.
+ */
 final class GraphBuilder {
     private final Transactions transactions;
-    /** Numbers in the graph, by the index of the invocation. */
+    /** The node number in the graph, keyed by the index of the transaction's invocation. */
     private final Map<Long, Integer> numbers = new HashMap<>();
 
     private final Map<Long, List<Element>> unread = new HashMap<>();
@@ -59,7 +62,7 @@ final class GraphBuilder {
         }
         List<Element> later = unread.getOrDefault(key, List.of());
         if (!values.isEmpty()) {
-            // What was acknowledged and never read can only be behind all that was read.
+            // An element that was acknowledged but never read must come after all elements that were read.
             Element end = new Element(key, values.get(values.size() - 1));
             later.forEach(element -> overwritten(end, element));
         }
@@ -88,7 +91,7 @@ final class GraphBuilder {
                 writer(element),
                 writer(next),
                 Kind.OVERWRITTEN,
-                "%2$s appended " + next + " behind " + element.value() + " of %1$s");
+                "%2$s appended " + next + " after " + element.value() + " of %1$s");
     }
 
     private void readBefore(ListRead read, Element next) {

@@ -5,15 +5,16 @@ import io.quorate.chaos.history.Stamp;
 import java.util.List;
 
 /**
- * What one transaction saw of one list.
+ * One transaction's view of one list.
  *
- * @param before the version that others had left: without what the transaction itself appended
- * @param whole the longest it saw, with its own
+ * @param before the version that other transactions had left, without this transaction's own appends
+ * @param whole the longest version that it read, including its own appends
  */
 record ListRead(Attempt by, long key, List<Long> before, List<Long> whole) {
     /**
-     * Whether its COMMIT had to wait for standbys. Otherwise it may have seen what was not replicated yet, and never will be: PostgreSQL
-     * shows that after a crash, or when a session dies while it waits.
+     * Returns true if the transaction's COMMIT had to wait for standbys. Otherwise it may have read data that was not
+     * replicated and never will be. PostgreSQL makes such data visible after a crash, or when a session is terminated
+     * while it waits for a standby.
      */
     boolean isFirm() {
         return by.isAcknowledgement() && isOfPrimary();

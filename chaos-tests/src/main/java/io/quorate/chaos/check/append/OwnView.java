@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One list as one transaction sees it, step by step. */
+/** Tracks one list as one transaction sees it, step by step. */
 final class OwnView {
-    /** What others had left; null until it is read. */
+    /** The version that other transactions had left; null until the list is read. */
     @Nullable
     List<Long> before;
 
-    /** The last that was read. */
+    /** The result of the latest read. */
     List<Long> whole = List.of();
 
     boolean isContradiction;

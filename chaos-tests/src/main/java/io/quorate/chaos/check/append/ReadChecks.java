@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What one read alone can show: duplicates, elements that nobody wrote, dirty and intermediate reads; and, of two, a lost update. */
+/**
+ * Detects the anomalies that a single read can reveal: duplicates, elements that were never written, and aborted and
+ * intermediate reads. Also detects lost updates from pairs of reads.
+ */
 final class ReadChecks {
     private final Transactions transactions;
     private final Findings findings;
@@ -34,12 +37,12 @@ final class ReadChecks {
         for (long value : read.whole()) {
             Element element = new Element(read.key(), value);
             if (!seen.add(value)) {
-                offend(Anomaly.DUPLICATE, element + " is there twice", read.by());
+                offend(Anomaly.DUPLICATE, element + " appears twice", read.by());
             }
             Optional<Write> write = transactions.write(read.key(), value);
             if (write.isEmpty()
                     || write.get().by().invocation().index() > read.by().last().index()) {
-                offend(Anomaly.UNWRITTEN, "read " + element + ", which nobody had appended", read.by());
+                offend(Anomaly.UNWRITTEN, "read " + element + ", which was never appended", read.by());
             } else if (write.get().by().outcome() == Outcome.FAIL) {
                 offend(
                         Anomaly.G1A,
@@ -60,8 +63,7 @@ final class ReadChecks {
                 .filter(write -> !write.isLast())
                 .ifPresent(write -> offend(
                         Anomaly.G1B,
-                        "read " + new Element(read.key(), end)
-                                + " without what the same transaction appended to it after",
+                        "read " + new Element(read.key(), end) + " without the later appends of the same transaction",
                         write.by(),
                         read.by()));
     }

@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Orders what ended before something else began, without what follows from the rest (transitive reduction): each transaction comes after
- * those that had ended, unless another that came after those had ended too. Of what may read the past it says nothing. Cost: transactions
- * times clients at a time.
+ * Adds real-time edges from each transaction to those that began after it ended, omitting edges that other edges imply
+ * (transitive reduction). Transactions that may have read a stale snapshot get no such edges. The cost is the number of
+ * transactions times the number of concurrent clients.
  */
 final class RealTime {
-    /** What happens at one event. */
+    /** The start or the end of a transaction. */
     private record Moment(long index, int transaction, boolean isEnd) {}
 
     private RealTime() {}

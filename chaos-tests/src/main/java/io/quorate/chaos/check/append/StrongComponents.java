@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 
-/** Groups of transactions that all come before each other, of two or more; Tarjan 1972, without recursion. */
+/**
+ * Finds the strongly connected components with two or more transactions, using an iterative version of Tarjan's
+ * algorithm (1972).
+ */
 final class StrongComponents {
     private static final int UNSEEN = -1;
 
@@ -31,7 +34,9 @@ final class StrongComponents {
     }
 
     /**
-     * @param kinds bits of the dependencies that count
+     * Returns the components of the graph.
+     *
+     * @param kinds a bit mask of the dependency kinds to follow
      */
     static List<List<Integer>> of(DependencyGraph graph, int kinds) {
         StrongComponents components = new StrongComponents(graph, kinds);

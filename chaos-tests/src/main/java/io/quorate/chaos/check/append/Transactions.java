@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Transactions by what they appended and what they read. Offends against those that contradict themselves. */
+/**
+ * Indexes transactions by their appends and reads, and reports a violation for each transaction that contradicts
+ * itself.
+ */
 final class Transactions {
     private final Epochs epochs;
     private final List<Attempt> all;
@@ -49,8 +52,9 @@ final class Transactions {
     }
 
     /**
-     * Whether it only read, and a later primary had acknowledged something before it began. A machine that wakes up may show what it had
-     * until its guard has had its turn; to acknowledge a write then is another matter.
+     * Returns true if the transaction was read-only and ran on a primary after a later primary had acknowledged a
+     * write. A machine that resumes from suspension may serve old data until its guard runs. Acknowledging a write in
+     * that state would be a violation.
      */
     boolean isReadOfSupersededPrimary(Attempt attempt) {
         return attempt.isOk()
@@ -59,18 +63,21 @@ final class Transactions {
                 && !epochs.isOfNewestPrimary(attempt);
     }
 
-    /** Whether it may have been answered from a snapshot that was old when it began. */
+    /** Returns true if the transaction may have read a snapshot that was already stale when it began. */
     boolean mayReadPast(Attempt attempt) {
         return attempt.isOfStandby() || isReadOfSupersededPrimary(attempt);
     }
 
-    /** Whether it took part in the one order that SERIALIZABLE promises. Clients ask for that whenever they write, also if nobody answers. */
+    /**
+     * Returns true if the transaction is part of the serial order that SERIALIZABLE guarantees. Clients request that
+     * level for every write, so it is assumed if there was no response.
+     */
     boolean isSerial(Attempt attempt) {
         return !mayReadPast(attempt)
                 && attempt.stamp().map(Stamp::isolation).orElse(Isolation.SERIALIZABLE) == Isolation.SERIALIZABLE;
     }
 
-    /** In the order of invocations. */
+    /** Returns all appends, in the order of their invocation. */
     Map<Element, Write> writes() {
         return writes;
     }
@@ -83,7 +90,7 @@ final class Transactions {
         return write(key, value).filter(write -> write.by().isOk()).isPresent();
     }
 
-    /** Of successful transactions that agree with themselves, by list. */
+    /** Returns the reads of successful, internally consistent transactions, by list. */
     Map<Long, List<ListRead>> reads() {
         return reads;
     }
@@ -112,7 +119,7 @@ final class Transactions {
         views.forEach((key, view) -> {
             if (view.isContradiction) {
                 findings.offend(
-                        Anomaly.INTERNAL.label() + ": list " + key + " contradicts what the transaction did before",
+                        Anomaly.INTERNAL.label() + ": list " + key + " contradicts the transaction's own earlier operations",
                         attempt);
             } else if (view.before != null) {
                 reads.computeIfAbsent(key, k -> new ArrayList<>())

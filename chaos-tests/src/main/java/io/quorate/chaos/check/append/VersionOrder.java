@@ -6,10 +6,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * In which order a list got its elements: that of the longest read that counts.
+ * Determines the order in which elements were appended to a list, from the longest trustworthy read.
  *
- * <p>A read counts without condition if its transaction was acknowledged as a write. Others may have seen what a dying primary had not
- * replicated: what they add at the end, never acknowledged and missing in a later epoch, is counted as seen and lost.
+ * <p>A read is always trustworthy if its transaction was acknowledged as a write. Other reads may have seen data that a
+ * failing primary had not replicated. Their extra trailing elements are counted as seen and lost if they were never
+ * acknowledged and are missing in a later epoch.
  */
 final class VersionOrder {
     private final Transactions transactions;
@@ -30,7 +31,7 @@ final class VersionOrder {
         }
         order = longest == null ? List.of() : longest.whole();
         reads.stream().filter(ListRead::isFirm).forEach(read -> place(read, findings));
-        // Primaries before standbys, and the latest first: what is there in the end decides what counts.
+        // Process primaries before standbys, and the latest reads first, so that the final state decides the order.
         reads.stream()
                 .filter(read -> !read.isFirm())
                 .sorted(Comparator.comparing(ListRead::isOfPrimary)
@@ -39,12 +40,12 @@ final class VersionOrder {
                 .forEach(read -> place(read, findings));
     }
 
-    /** Oldest first. */
+    /** Returns the elements of the list, oldest first. */
     List<Long> order() {
         return order;
     }
 
-    /** The reads that saw a beginning of this order. */
+    /** Returns the reads that saw a prefix of this order. */
     List<ListRead> agreeing() {
         return agreeing;
     }
@@ -74,7 +75,9 @@ final class VersionOrder {
         agreeing.add(read);
     }
 
-    /** Whether what the read saw from there on may have gone with its primary. */
+    /**
+     * Returns true if the elements that the read saw from the given position on may have been lost with its primary.
+     */
     private boolean isExcused(ListRead read, int from) {
         if (read.isFirm()) {
             return false;
@@ -89,7 +92,7 @@ final class VersionOrder {
                         .anyMatch(later -> !later.whole().contains(rest.get(0)));
     }
 
-    /** A read that has the order's element at this position. */
+    /** Returns a read that agrees with the order at the given position. */
     private ListRead oneThatAgrees(int position) {
         return reads.stream()
                 .filter(read -> commonLength(read.whole(), order) > position)

@@ -3,8 +3,8 @@ package io.quorate.chaos.check.append;
 import io.quorate.chaos.history.Attempt;
 
 /**
- * Who appended an element.
+ * The transaction that appended an element.
  *
- * @param isLast whether it is the last one that the transaction appended to that list
+ * @param isLast whether the element is the last one that the transaction appended to that list
  */
 record Write(Attempt by, boolean isLast) {}

@@ -358,7 +358,10 @@ class AppendCheckerTest {
                         3L);
     }
 
-    /** Withdrawn from 1 on the word of an empty 2, to which somebody had paid in by then: both are serial, and so is either with the reader. */
+    /**
+     * One transaction withdraws from list 1 because it read list 2 as empty, although another has deposited to list 2
+     * by then. The two are serializable together, and so is either one with the reader.
+     */
     @Test
     void an_order_of_snapshots_that_no_serial_order_explains_is_allowed_on_a_standby_and_nowhere_else() {
         Event withdrawal = story.begin("read 1 []", "read 2 []", "append 1 1");

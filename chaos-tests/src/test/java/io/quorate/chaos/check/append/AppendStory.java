@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Transactions by hand: {@code "append 1 5"}, {@code "read 1 [5 6]"}. */
+/**
+ * Builds a history of transactions from steps written as text, such as {@code "append 1 5"} and {@code "read 1 [5 6]"}.
+ */
 final class AppendStory {
     static final Stamp N1 = HandMade.primary("n1", 1);
 
@@ -20,7 +22,7 @@ final class AppendStory {
         return story;
     }
 
-    /** One after the other. */
+    /** Adds a successful transaction that starts after the previous one has completed. */
     AppendStory ok(String... steps) {
         return ok(N1, steps);
     }
@@ -40,7 +42,7 @@ final class AppendStory {
         return this;
     }
 
-    /** Each is a transaction of several steps, divided by commas; all at the same time. */
+    /** Adds concurrent transactions. Each argument is one transaction, with its steps separated by commas. */
     AppendStory together(String... transactions) {
         List<Event> begun = Arrays.stream(transactions)
                 .map(text -> begin(text.split(", ", -1)))

@@ -21,26 +21,28 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** A store whose transactions take effect at one moment each, with a standby that lags, used by clients at random; or one with a defect. */
+/**
+ * Simulates random clients of a store with atomic transactions and a lagging standby. The store can be given a defect.
+ */
 final class SimulatedLists {
     static final int CLIENTS = 8;
     private static final int LISTS_AT_A_TIME = 4;
     private static final int ELEMENTS_PER_LIST = 30;
 
-    /** What is wrong with it. */
+    /** The defect that is injected into the store. */
     enum Defect {
         NONE,
-        /** Now and then forgets the end of a list. */
+        /** The store occasionally loses the last element of a list. */
         FORGETS,
-        /** Now and then answers from an older snapshot. */
+        /** The store occasionally answers from an older snapshot. */
         STALE,
-        /** Reads when it is asked, writes when it ends. */
+        /** A transaction reads when it is invoked and writes when it completes. */
         SKEWED,
-        /** The standby replays a transaction list by list. */
+        /** The standby replays a transaction one list at a time. */
         TORN
     }
 
-    /** A client's transaction on its way. */
+    /** A transaction in progress. */
     private static final class Running {
         private final List<Step> steps;
         private final Event invocation;
@@ -91,7 +93,7 @@ final class SimulatedLists {
         return simulated.story.history();
     }
 
-    /** Returns whether a transaction has begun. */
+    /** Advances the client by one step and returns true if it began a transaction. */
     private boolean advance(int client) {
         Running running = clients.get(client);
         if (running == null) {
@@ -173,7 +175,7 @@ final class SimulatedLists {
         };
     }
 
-    /** On average as much as there comes. */
+    /** Replays on the standby, on average, as many transactions as arrive. */
     private void replay() {
         for (int i = random.nextInt(unreplayed.size() / 2 + 2); i > 0 && !unreplayed.isEmpty(); i--) {
             unreplayed.remove().forEach((key, elements) -> standby.merge(key, elements, SimulatedLists::joined));

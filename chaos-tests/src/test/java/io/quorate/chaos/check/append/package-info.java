@@ -1,4 +1,4 @@
-/** Every anomaly of transactions by the smallest history that has it. */
+/** Tests each transaction anomaly with the smallest history that contains it. */
 @NullMarked
 package io.quorate.chaos.check.append;
 

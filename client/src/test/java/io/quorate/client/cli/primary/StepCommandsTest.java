@@ -228,7 +228,7 @@ class StepCommandsTest {
         service.resume(with(resuming()));
         service.status(observer -> {
             FakeClusterService.with(statusWith(PauseState.Kind.KIND_RESUMING)).accept(observer);
-            // The first question finds the coordinator; the holder's renewal comes after the second.
+            // The first request finds the coordinator. The lease holder renews after the second request.
             service.status(next -> {
                 FakeClusterService.with(statusWith(PauseState.Kind.KIND_RESUMING))
                         .accept(next);

@@ -2,7 +2,7 @@ package io.quorate.consensus.architecture.sample;
 
 import java.util.Random;
 
-/** Names a source of randomness. */
+/** Uses a random number generator. */
 final class DrawsRandomNumbers {
     int draw() {
         return new Random(1).nextInt();

@@ -3,7 +3,7 @@ package io.quorate.consensus.architecture.sample;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Names java.util.concurrent. */
+/** Uses java.util.concurrent. */
 final class HoldsALock {
     private final Lock lock = new ReentrantLock();
 

@@ -2,7 +2,7 @@ package io.quorate.consensus.architecture.sample;
 
 import java.nio.file.Path;
 
-/** Names the file system. */
+/** Uses the file system API. */
 final class NamesAFile {
     String name() {
         return Path.of("/").toString();

@@ -2,7 +2,7 @@ package io.quorate.consensus.architecture.sample;
 
 import org.apache.ratis.protocol.RaftPeerId;
 
-/** Names Ratis outside of its adapter. */
+/** Uses Ratis outside its adapter. */
 final class NamesRatis {
     String peer() {
         return RaftPeerId.valueOf("a").toString();

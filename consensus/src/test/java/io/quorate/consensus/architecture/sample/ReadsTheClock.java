@@ -2,7 +2,7 @@ package io.quorate.consensus.architecture.sample;
 
 import java.time.Instant;
 
-/** Names a point in time. */
+/** Uses a point in time. */
 final class ReadsTheClock {
     String now() {
         return Instant.EPOCH.toString();

@@ -1,4 +1,4 @@
-/** Code that breaks the architecture's rules on purpose; only {@code ArchitectureRulesTest} looks at it. */
+/** Code that deliberately violates the architecture rules. Only {@code ArchitectureRulesTest} uses it. */
 @NullMarked
 package io.quorate.consensus.architecture.sample;
 

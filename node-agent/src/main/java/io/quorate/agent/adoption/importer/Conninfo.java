@@ -8,15 +8,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a connection string of libpq's leads: {@code host=db1 port=5432} or {@code postgresql://db1:5432}. What else it says is never told: it may have a
- * password.
+ * The host and port of a libpq connection string, such as {@code host=db1 port=5432} or {@code postgresql://db1:5432}.
+ * The rest of the string is never reported, because it may contain a password.
  */
 record Conninfo(String host, String port) {
     private static final Pattern URI = Pattern.compile(
             "postgres(?:ql)?://(?:[^/?#]*@)?(\\[[^\\]]*]|[^:/?#]*)(?::([0-9]*))?(?:[/?#].*)?", Pattern.DOTALL);
     private static final String USUAL_PORT = "5432";
 
-    /** Empty if it cannot be read, or names no host that others could reach. */
+    /** Parses a connection string. Returns empty if it is malformed or names no host that other nodes could reach. */
     static Optional<Conninfo> parse(String text) {
         Matcher uri = URI.matcher(text.strip());
         if (uri.matches()) {
@@ -34,7 +34,7 @@ record Conninfo(String host, String port) {
                 : Optional.of(new Conninfo(host, port == null || port.isEmpty() ? USUAL_PORT : port));
     }
 
-    /** Empty for what libpq would not read. */
+    /** Splits a keyword/value connection string, or returns empty if libpq would reject it. */
     private static Optional<Map<String, String>> parts(String text) {
         Map<String, String> parts = new HashMap<>();
         int i = 0;
@@ -59,7 +59,10 @@ record Conninfo(String host, String port) {
         return Optional.of(parts);
     }
 
-    /** Where the value ends: at its quote, or at a blank. A backslash takes the next letter as it is. */
+    /**
+     * Appends a value to {@code value} and returns the index where it ends, at its closing quote or at whitespace. A
+     * backslash escapes the next character.
+     */
     private static int end(String text, int start, boolean isQuoted, StringBuilder value) {
         int i = start;
         while (i < text.length()) {

@@ -5,21 +5,29 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** What a file says, in its order. Each setting is taken out by who understands it. */
+/** The settings of an imported file, in file order. Each setting is removed by the code that converts it. */
 final class Entries {
     private final Map<String, Entry> entries;
 
-    /** @param entries by their names in this file or section: {@code a.b} of a section, {@code a[0]} of a list */
+    /**
+     * Creates a mutable copy of the given settings.
+     *
+     * @param entries the settings by their names within this file or section: {@code a.b} for a section, {@code a[0]}
+     *     for a list
+     */
     Entries(Map<String, Entry> entries) {
         this.entries = new LinkedHashMap<>(entries);
     }
 
-    /** Empty also for a key without a value. */
+    /** Removes and returns a setting. Returns empty if it is missing or has no value. */
     Optional<Entry> take(String name) {
         return Optional.ofNullable(entries.remove(name)).filter(entry -> !entry.isBare());
     }
 
-    /** Takes all of a section or list, by the rest of their names, with keys that have no value. */
+    /**
+     * Removes and returns all settings of a section or list, keyed by the rest of their names. Keys without a value are
+     * included.
+     */
     Map<String, Entry> takeBelow(String name) {
         Map<String, Entry> found = new LinkedHashMap<>();
         entries.forEach((key, entry) -> {
@@ -33,23 +41,23 @@ final class Entries {
         return found;
     }
 
-    /** Leaves out what says nothing. */
+    /** Discards the settings of a section that {@code isEmpty} identifies as having no effect. */
     void dropBelow(String name, Predicate<Entry> isEmpty) {
         entries.entrySet().removeIf(each -> each.getKey().startsWith(name + ".") && isEmpty.test(each.getValue()));
     }
 
-    /** Is there such a setting, or section? */
+    /** Returns true if a setting or section with this name exists. */
     boolean has(String name) {
         return entries.keySet().stream()
                 .anyMatch(key -> key.equals(name) || key.startsWith(name + ".") || key.startsWith(name + "["));
     }
 
-    /** What an environment says in the place of the file. */
+    /** Overrides a setting of the file with a value from the environment. */
     void replace(String name, Entry entry) {
         entries.put(name, entry);
     }
 
-    /** What nobody has taken, by the names in this section. */
+    /** Returns the settings that have not been taken, by their names within this section. */
     Map<String, Entry> rest() {
         Map<String, Entry> rest = new LinkedHashMap<>(entries);
         rest.values().removeIf(Entry::isBare);

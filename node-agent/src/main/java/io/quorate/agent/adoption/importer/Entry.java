@@ -1,20 +1,20 @@
 package io.quorate.agent.adoption.importer;
 
 /**
- * One setting of another program.
+ * One setting of Patroni or repmgr.
  *
- * @param source the file, or the variable of the environment
- * @param line 0 where there are no lines
- * @param name as that program writes it, with its sections
- * @param text may be a password: it is told only by who knows that it is none
- * @param isBare a key without a value
+ * @param source the file or the environment from which it comes
+ * @param line the line number, or 0 if there is none
+ * @param name the name that the other program uses, including its sections
+ * @param text the value; it may be a password, so only code that knows otherwise may print it
+ * @param isBare whether the key has no value
  */
 record Entry(String source, int line, String name, String text, boolean isBare) {
     Entry(String source, int line, String name, String text) {
         this(source, line, name, text, false);
     }
 
-    /** For a person: where it stands, its name, and this. */
+    /** Returns the message prefixed with the location and name of this setting. */
     String told(String sentence) {
         return source + (line == 0 ? "" : ":" + line) + ": " + name + ": " + sentence;
     }

@@ -12,34 +12,33 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * A file of another program.
+ * The content of a Patroni or repmgr configuration file.
  *
- * @param source what it is called in messages
+ * @param source the name of the file in messages
  */
 public record ForeignText(String source, String text) {
-    /** Such files have some kilobytes. */
+    /** The maximum file size. Real files have only a few kilobytes. */
     static final int MOST_BYTES = 1 << 20;
 
     private static final char BYTE_ORDER_MARK = '\uFEFF';
-    /** The first line that is none of YAML's: a name, then {@code =} or at once a value. */
+    /** Matches a first line that is not YAML: a name followed by {@code =} or directly by a value. */
     private static final Pattern ASSIGNMENT = Pattern.compile("[A-Za-z_][A-Za-z0-9_.]*(\\s*=|\\s+['A-Za-z0-9/]).*");
 
-    /** Also from a pipe, such as {@code /dev/stdin}. */
+    /** Reads a file, which may also be a pipe such as {@code /dev/stdin}. */
     public static ForeignText read(Path file) throws ConfigException {
         if (Files.isDirectory(file)) {
-            throw new ConfigException(List.of(file + ": is a directory: allowed is one file"));
+            throw new ConfigException(List.of(file + ": path is a directory: expected a file"));
         }
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MOST_BYTES + 1);
             if (bytes.length > MOST_BYTES) {
-                throw new ConfigException(List.of(file + ": is longer than " + MOST_BYTES
-                        + " bytes: allowed is the configuration of Patroni or repmgr, which is much shorter"));
+                throw new ConfigException(List.of(file + ": file is larger than " + MOST_BYTES + " bytes: expected a Patroni or repmgr configuration file, which is much smaller"));
             }
             return of(file, bytes);
         } catch (NoSuchFileException e) {
-            throw new ConfigException(List.of(file + ": does not exist"));
+            throw new ConfigException(List.of(file + ": file does not exist"));
         } catch (IOException e) {
-            throw new ConfigException(List.of(file + ": cannot be read: " + e));
+            throw new ConfigException(List.of(file + ": could not read file: " + e));
         }
     }
 
@@ -48,7 +47,7 @@ public record ForeignText(String source, String text) {
         return new ForeignText(file.toString(), text.indexOf(BYTE_ORDER_MARK) == 0 ? text.substring(1) : text);
     }
 
-    /** Is it written as repmgr's file is, and not in YAML? */
+    /** Returns true if the file uses repmgr's assignment syntax instead of YAML. */
     boolean isAssignments() {
         return text.lines()
                 .map(String::strip)
@@ -58,7 +57,7 @@ public record ForeignText(String source, String text) {
                 .isPresent();
     }
 
-    /** A remark or problem about the whole. */
+    /** Returns an entry without a line number, for a remark or problem that concerns the whole file. */
     Entry whole(String name) {
         return new Entry(source, 0, name, "");
     }

@@ -5,20 +5,24 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * {@code host:port}, or several hosts with commas, as Patroni reads them.
+ * A {@code host:port} value in Patroni's syntax, which allows several hosts separated by commas.
  *
- * @param names without brackets
+ * @param names the host names, without brackets
  */
 record Hosts(List<String> names, int port) {
     private static final int MOST_DIGITS = 5;
 
-    /** @throws IllegalArgumentException with a sentence that begins with "is" */
+    /**
+     * Parses the text, using the default port if it has none.
+     *
+     * @throws IllegalArgumentException if the port is invalid; the message is shown after the name of the setting
+     */
     static Hosts parse(String text, int usualPort) {
         int colon = text.lastIndexOf(':');
         String port = text.substring(colon + 1).strip();
         String hosts = colon < 0 ? text : text.substring(0, colon);
         if (colon >= 0 && (!port.matches("[0-9]+") || port.length() > MOST_DIGITS)) {
-            throw new IllegalArgumentException("is '" + text + "': allowed is " + Address.RULE);
+            throw new IllegalArgumentException("invalid value \"" + text + "\": expected " + Address.RULE);
         }
         return new Hosts(
                 Arrays.stream(hosts.split(",", -1))
@@ -27,12 +31,16 @@ record Hosts(List<String> names, int port) {
                 colon < 0 ? usualPort : Integer.parseInt(port));
     }
 
-    /** @throws IllegalArgumentException with a sentence that begins with "is" */
+    /**
+     * Returns the address of the given host with this port.
+     *
+     * @throws IllegalArgumentException if the address is invalid; the message is shown after the name of the setting
+     */
     Address address(String host) {
         try {
             return Address.parse((host.contains(":") ? "[" + host + "]" : host) + ":" + port);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("is '" + host + ":" + port + "': allowed is " + Address.RULE, e);
+            throw new IllegalArgumentException("invalid value \"" + host + ":" + port + "\": expected " + Address.RULE, e);
         }
     }
 }

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a file of another program is here.
+ * The Quorate configuration that results from importing a Patroni or repmgr file.
  *
- * @param node empty for what holds for all nodes only
- * @param settings PostgreSQL's, of all nodes
- * @param remarks a sentence, with its place, for each setting that is otherwise here
+ * @param node the node's configuration; empty if the file contains only cluster-wide settings
+ * @param settings the cluster-wide PostgreSQL parameters
+ * @param remarks one message, with its location, for each setting that works differently in Quorate
  */
 public record Imported(Optional<Node> node, PostgresSettings settings, List<String> remarks) {
     public Imported {
@@ -20,12 +20,12 @@ public record Imported(Optional<Node> node, PostgresSettings settings, List<Stri
     }
 
     /**
-     * A node.
+     * The imported configuration of one node.
      *
-     * @param postgres where the others reach its PostgreSQL
-     * @param priority as a member
-     * @param mayAcknowledge whether commits may wait for it
-     * @param own settings of its agent's file, by their paths
+     * @param postgres the address at which the other nodes reach its PostgreSQL server
+     * @param priority its failover priority
+     * @param mayAcknowledge whether it may be a synchronous standby
+     * @param own the settings for its agent configuration file, keyed by path
      */
     public record Node(
             String cluster,

@@ -6,21 +6,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads what has looked after a PostgreSQL until now: Patroni's file or repmgr's, told apart by what stands in it. Pure. */
+/**
+ * Imports a Patroni or repmgr configuration file, and detects the format from its content. This class has no side
+ * effects.
+ */
 public final class Migration {
     static final String NEITHER =
-            "is neither Patroni's configuration (scope, name, postgresql), nor what 'patronictl show-config' prints, nor"
-                    + " repmgr's (node_name, conninfo)";
+            "unrecognized file format: expected a Patroni configuration (scope, name, postgresql), the output of 'patronictl show-config', or a repmgr configuration (node_name, conninfo)";
 
     private Migration() {}
 
     /**
-     * What the file does not say.
+     * The inputs of an import that do not come from the file.
      *
-     * @param cluster its name here; empty for the one in the file
-     * @param standbys the other nodes with data
-     * @param shown what {@code patronictl show-config} prints
-     * @param environment as Patroni has it
+     * @param cluster the name of the Quorate cluster; empty to use the name in the file
+     * @param standbys the other data nodes
+     * @param shown the output of {@code patronictl show-config}
+     * @param environment Patroni's environment variables
      */
     public record Known(
             Optional<String> cluster,
@@ -33,7 +35,11 @@ public final class Migration {
         }
     }
 
-    /** @throws ConfigException naming every value that cannot be taken over as it is */
+    /**
+     * Converts the file to a Quorate configuration.
+     *
+     * @throws ConfigException with a list of all values that cannot be imported as they are
+     */
     public static Imported of(ForeignText text, Known known) throws ConfigException {
         return text.isAssignments() ? new RepmgrImport(text, known).run() : new PatroniImport(text, known).run();
     }

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Collects what a node's file says. */
+/** Collects the node settings from an imported file. */
 final class NodeDraft {
     private static final int LONGEST_NAME = 30;
 
@@ -37,7 +37,7 @@ final class NodeDraft {
         name = name(entry);
     }
 
-    /** Ours have fewer letters than theirs. */
+    /** Converts a name to a valid Quorate name, which allows fewer characters than Patroni and repmgr do. */
     private Optional<String> name(Entry entry) {
         String theirs = entry.text().strip();
         String plain = theirs.toLowerCase(Locale.ROOT)
@@ -46,18 +46,18 @@ final class NodeDraft {
                 .replaceAll("^(?=[0-9])", "n");
         String ours = plain.substring(0, Math.min(plain.length(), LONGEST_NAME)).replaceAll("-$", "");
         if (!NodeId.isValid(ours)) {
-            notes.problem(entry, "is '" + theirs + "': allowed is a name with letters");
+            notes.problem(entry, "invalid value \"" + theirs + "\": expected a name that contains letters");
             return Optional.empty();
         }
         if (!ours.equals(theirs)) {
-            notes.remark(entry, "'" + theirs + "' is called " + ours + " here: a name is " + NodeId.RULE);
+            notes.remark(entry, "'" + theirs + "' is renamed to " + ours + ": a name in Quorate must be " + NodeId.RULE);
         }
         return Optional.of(ours);
     }
 
     void postgres(Entry entry, Address address) {
         if (address.isWildcard()) {
-            notes.problem(entry, "is " + address + ": allowed is an address that the other nodes can connect to");
+            notes.problem(entry, "invalid value \"" + address + "\": expected an address that the other nodes can connect to");
         } else {
             postgres = Optional.of(address);
         }
@@ -67,7 +67,11 @@ final class NodeDraft {
         return postgres;
     }
 
-    /** @param path of a setting in the agent's file */
+    /**
+     * Adds a setting for the agent configuration file, or records a problem if its value is invalid.
+     *
+     * @param path the path of the setting in that file
+     */
     void set(Entry entry, String path, String text) {
         try {
             own.put(path, NodeFile.written(path, text));
@@ -76,7 +80,7 @@ final class NodeDraft {
         }
     }
 
-    /** Above 100 there is nothing here. */
+    /** Sets the priority, capped at Quorate's maximum of 100. */
     void priority(int number) {
         priority = Math.min(number, Member.MAX_PRIORITY);
     }
@@ -85,7 +89,7 @@ final class NodeDraft {
         mayAcknowledge = false;
     }
 
-    /** Empty when something is missing, which has been told as a problem. */
+    /** Returns the node, or empty if a required setting is missing. That has already been recorded as a problem. */
     Optional<Imported.Node> node() {
         return cluster.isEmpty() || name.isEmpty() || postgres.isEmpty()
                 ? Optional.empty()

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** What a person is told: remarks on what is otherwise here, and problems, with which there is no result. */
+/**
+ * Collects the messages of an import: remarks about settings that work differently in Quorate, and problems, which make
+ * the import fail.
+ */
 final class Notes {
     private final List<Remark> remarks = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
@@ -22,7 +25,11 @@ final class Notes {
         problems.add(entry.told(sentence));
     }
 
-    /** @param reader throws IllegalArgumentException with a sentence that begins with "is" and says what is allowed */
+    /**
+     * Parses the value of an entry, and records a problem if it is invalid.
+     *
+     * @param reader throws IllegalArgumentException with a message that states the expected value
+     */
     <T> Optional<T> read(Entry entry, Function<String, T> reader) {
         try {
             return Optional.of(reader.apply(entry.text()));
@@ -38,7 +45,7 @@ final class Notes {
         }
     }
 
-    /** File by file, in the order of their lines. */
+    /** Returns the remarks, sorted by file and line. */
     List<String> remarks() {
         return remarks.stream()
                 .sorted(Comparator.comparing((Remark remark) -> remark.entry().source())

@@ -10,9 +10,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What Patroni has for all nodes: in its store, and, where that counts more, in the section {@code postgresql} of each node's file. */
+/**
+ * Imports Patroni's cluster-wide settings. They come from its DCS and, where that takes precedence, from the section
+ * {@code postgresql} of a node's file.
+ */
 final class PatroniCluster {
-    /** Patroni takes them from its store alone, whatever a node's file says. */
+    /** The parameters that Patroni reads only from its DCS, ignoring a node's file. */
     private static final Set<String> SHARED_ONLY = Set.of(
             "wal_level",
             "max_connections",
@@ -33,7 +36,11 @@ final class PatroniCluster {
     private final Notes notes;
     private final SharedDraft settings;
 
-    /** @param shared what the store has; empty where that is not known */
+    /**
+     * Creates the importer.
+     *
+     * @param shared the dynamic configuration from the DCS; empty if it is unknown
+     */
     PatroniCluster(Entries shared, Entries file, Notes notes, SharedDraft settings) {
         this.shared = shared;
         this.file = file;
@@ -41,7 +48,11 @@ final class PatroniCluster {
         this.settings = settings;
     }
 
-    /** @param nodes as they are called here, whose slots are theirs */
+    /**
+     * Imports the parameters, replication slots, and pg_hba.conf and pg_ident.conf rules.
+     *
+     * @param nodes the Quorate names of the nodes, used to recognize their own replication slots
+     */
     void readSettings(Set<String> nodes) {
         slots(nodes);
         Map<String, Entry> parameters = new TreeMap<>();
@@ -51,12 +62,11 @@ final class PatroniCluster {
                 .findFirst()
                 .ifPresent(first -> notes.remark(
                         new Entry(first.source(), first.line(), PARAMETERS, ""),
-                        "with Patroni this section counts more than its store, and for this node only. Here all nodes get it: what"
-                                + " differs between them belongs into the postgresql.user.conf of each"));
+                        "in Patroni this section overrides the DCS and applies to this node only. Quorate applies it to all nodes: put parameters that differ between nodes in each node's postgresql.user.conf"));
         own.forEach((name, entry) -> {
             String lower = name.toLowerCase(Locale.ROOT);
             if (SHARED_ONLY.contains(lower)) {
-                notes.remark(entry, "has no effect with Patroni, which takes it from its store: it is left out");
+                notes.remark(entry, "not imported, because Patroni ignores this value and reads the parameter from its DCS");
             } else {
                 parameters.put(lower, entry);
             }
@@ -68,8 +78,7 @@ final class PatroniCluster {
                 .findFirst()
                 .ifPresent(first -> notes.remark(
                         new Entry(first.source(), first.line(), "postgresql.pg_hba", ""),
-                        "who fits none of these lines comes to those of each node's pg_hba.user.conf. After an adoption they are the"
-                                + " same; with new data they let everybody in who has a password"));
+                        "connections that match none of these rules fall through to each node's pg_hba.user.conf. After an adoption that file has the same rules; with a new data directory it accepts every user with a valid password"));
         settings.hbaLines(clients);
         settings.identLines(lines("postgresql.pg_ident"));
     }
@@ -80,7 +89,7 @@ final class PatroniCluster {
         return all;
     }
 
-    /** A list in the node's file stands in the place of the other. */
+    /** Returns a list setting. A list in the node's file replaces the one from the DCS. */
     private List<Entry> lines(String name) {
         List<Entry> everywhere = new ArrayList<>(shared.takeBelow(name).values());
         List<Entry> here = new ArrayList<>(file.takeBelow(name).values());
@@ -99,7 +108,7 @@ final class PatroniCluster {
             int end = entry.name().indexOf("slots." + name) + "slots.".length() + name.length();
             Entry whole = new Entry(entry.source(), entry.line(), entry.name().substring(0, end), "");
             if (nodes.contains(name.replace('_', '-'))) {
-                notes.remark(whole, "is a node's: the nodes keep slots for each other by themselves");
+                notes.remark(whole, "not imported, because this slot belongs to a node: Quorate manages the replication slots of its nodes automatically");
             } else {
                 settings.slot(
                         whole, () -> new PermanentSlot(name, text(described, "database"), text(described, "plugin")));

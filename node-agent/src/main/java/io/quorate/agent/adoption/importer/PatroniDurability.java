@@ -2,7 +2,7 @@ package io.quorate.agent.adoption.importer;
 
 import java.util.Optional;
 
-/** What Patroni says of writes that must not be lost, for the file of our node. */
+/** Converts Patroni's synchronous replication settings to the durability settings of the agent configuration file. */
 final class PatroniDurability {
     private static final String MODE = "synchronous_mode";
     private static final int KILOBYTE = 1024;
@@ -13,8 +13,10 @@ final class PatroniDurability {
     private final int standbys;
 
     /**
-     * @param shared what is known of the store
-     * @param standbys how many other nodes with data there will be
+     * Creates the importer.
+     *
+     * @param shared the known part of Patroni's dynamic configuration
+     * @param standbys the number of other data nodes that the cluster will have
      */
     PatroniDurability(Entries shared, Notes notes, NodeDraft node, int standbys) {
         this.shared = shared;
@@ -42,8 +44,7 @@ final class PatroniDurability {
             mode.or(() -> any)
                     .ifPresent(entry -> notes.remark(
                             entry,
-                            "is off, so a failover may lose writes. Here it loses none, because each commit waits for a standby. To have it as"
-                                    + " before, write 'durability: async' into the agent's file before the founding"));
+                            "this setting is off, so a Patroni failover may lose writes. Quorate loses none by default, because each commit waits for a standby. To keep asynchronous replication, set 'durability: async' in the agent configuration file before you create the cluster"));
         }
         shared.take("maximum_lag_on_failover")
                 .ifPresent(entry -> notes.read(entry, PatroniValues::bytes)
@@ -58,8 +59,7 @@ final class PatroniDurability {
         } else {
             notes.remark(
                     entry,
-                    "is 'durability: strict' here, which needs " + asked
-                            + " standbys: name the other nodes, such as n2=db2, and it is set");
+                    "the equivalent is 'durability: strict', which requires " + asked + " standbys: list the other nodes, such as n2=db2, to have it set");
         }
     }
 }

@@ -9,11 +9,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Patroni's configuration of a node, and of its cluster, in our words. */
+/** Converts Patroni's node and cluster configuration to a Quorate configuration. */
 final class PatroniImport {
     private static final String STORED = "bootstrap.dcs";
 
-    /** Variables that Patroni reads in the place of its file, as far as they are about what we have. */
+    /** The environment variables that override Patroni's file, limited to the settings that Quorate imports. */
     private static final Map<String, String> VARIABLES = Map.of(
             "PATRONI_SCOPE", "scope",
             "PATRONI_NAME", "name",
@@ -60,7 +60,7 @@ final class PatroniImport {
                                 draft::cluster,
                                 () -> notes.problem(
                                         text.whole("scope"),
-                                        "is missing: allowed is the cluster's name, or --cluster NAME")));
+                                        "setting is missing: expected the cluster name in the file, or the option --cluster NAME")));
         node.read();
         new PatroniDurability(shared, notes, draft, known.standbys().size()).read();
         Set<String> nodes = known.standbys().stream().map(NodeId::name).collect(Collectors.toCollection(TreeSet::new));
@@ -68,23 +68,25 @@ final class PatroniImport {
         return finish(draft.node(), shared, file, nodes);
     }
 
-    /** What the store has, as far as it is known: it is written from the file once, when the cluster begins. */
+    /**
+     * Returns Patroni's dynamic configuration, as far as it is known. Patroni copies it from the file to the DCS only
+     * once, when the cluster is created.
+     */
     private Entries shared(Entries file) throws ConfigException {
         Map<String, Entry> written = file.takeBelow(STORED);
         Optional<Entry> section =
                 written.values().stream().findFirst().map(first -> new Entry(first.source(), first.line(), STORED, ""));
         if (known.shown().isPresent()) {
-            section.ifPresent(entry -> notes.remark(entry, "is passed over: --show-config has what is in force"));
+            section.ifPresent(entry -> notes.remark(entry, "ignored, because --show-config provides the configuration that is in effect"));
             return YamlEntries.read(known.shown().get(), notes);
         }
         notes.remark(
                 section.orElse(text.whole(STORED)),
-                "Patroni reads this once, when a cluster begins. What holds since then is in its store: give the output of"
-                        + " 'patronictl show-config' by --show-config");
+                "Patroni reads this section only once, when the cluster is created. The current values are in its DCS: pass the output of 'patronictl show-config' with --show-config");
         return new Entries(written);
     }
 
-    /** Without a node: what 'patronictl show-config' prints. */
+    /** Imports the output of 'patronictl show-config', which has no node settings. */
     private Imported ofAll(Entries shared) throws ConfigException {
         if (OF_ALL.stream().noneMatch(shared::has)) {
             throw new ConfigException(List.of(text.source() + ": " + Migration.NEITHER));

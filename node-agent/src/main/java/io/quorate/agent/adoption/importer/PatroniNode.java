@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 
-/** What Patroni's file says of its own node. */
+/** Imports the node-specific settings from Patroni's file. */
 final class PatroniNode {
     private static final int POSTGRES_PORT = 5432;
     private static final int HTTP_PORT = 8008;
@@ -25,7 +25,7 @@ final class PatroniNode {
     }
 
     void read() {
-        required("name", "the node's name").ifPresent(node::node);
+        required("name", "the node name").ifPresent(node::node);
         addresses();
         data();
         file.take("postgresql.bin_dir")
@@ -38,7 +38,7 @@ final class PatroniNode {
                 .ifPresent(entry -> notes.read(entry, listen -> Hosts.parse(listen, HTTP_PORT))
                         .flatMap(hosts -> listen(entry, hosts, Optional.empty()))
                         .ifPresent(address -> node.set(entry, "listen.http", address.toString())));
-        // Where the others reach the agent stands in peers.
+        // This is not needed, because peers specifies the address at which other nodes reach the agent.
         Optional<Entry> unused = file.take("restapi.connect_address");
         tags();
     }
@@ -46,7 +46,7 @@ final class PatroniNode {
     Optional<Entry> required(String name, String what) {
         Optional<Entry> entry = file.take(name).filter(found -> !found.text().isBlank());
         if (entry.isEmpty()) {
-            notes.problem(text.whole(name), "is missing: allowed is " + what);
+            notes.problem(text.whole(name), "setting is missing: expected " + what);
         }
         return entry;
     }
@@ -57,7 +57,7 @@ final class PatroniNode {
         if (connect.isEmpty()) {
             notes.problem(
                     text.whole("postgresql.connect_address"),
-                    "is missing: allowed is where the other nodes reach this PostgreSQL, such as 10.0.0.1:5432");
+                    "setting is missing: expected the address at which the other nodes reach this PostgreSQL server, such as 10.0.0.1:5432");
             return;
         }
         connect.flatMap(entry -> notes.read(entry, value -> {
@@ -72,9 +72,9 @@ final class PatroniNode {
     }
 
     /**
-     * Ours is one address, or all.
+     * Chooses the listen address, because Quorate listens either on one address or on all.
      *
-     * @param known by which the others know the node
+     * @param known the address at which the other nodes reach this node
      */
     private Optional<Address> listen(Entry entry, Hosts hosts, Optional<Address> known) {
         Optional<String> everywhere =
@@ -86,13 +86,13 @@ final class PatroniNode {
                 .or(() -> known.map(Address::host).filter(hosts.names()::contains))
                 .orElse(hosts.names().get(0));
         if (everywhere.isEmpty() && hosts.names().size() > 1) {
-            notes.remark(entry, "only " + host + " is listened on here: it can be one address, or all (0.0.0.0)");
+            notes.remark(entry, "only " + host + " is imported, because Quorate listens either on one address or on all (0.0.0.0)");
         }
         return notes.read(entry, value -> hosts.address(host));
     }
 
     private void data() {
-        required("postgresql.data_dir", "PostgreSQL's data directory").ifPresent(entry -> {
+        required("postgresql.data_dir", "the path of the PostgreSQL data directory").ifPresent(entry -> {
             Path directory = Path.of(entry.text().strip());
             if (directory.isAbsolute()) {
                 node.set(entry, "postgres.data", directory.toString());
@@ -101,8 +101,7 @@ final class PatroniNode {
                 node.set(entry, "postgres.data", absolute.toString());
                 notes.remark(
                         entry,
-                        "is taken from the directory of this file. Patroni takes it from where it was started: look"
-                                + " whether " + absolute.normalize() + " is right");
+                        "the relative path was resolved against the directory of this file, whereas Patroni resolves it against its working directory: check that " + absolute.normalize() + " is correct");
             }
             node.set(entry, "postgres.adopt", "true");
         });

@@ -1,44 +1,47 @@
 package io.quorate.agent.adoption.importer;
 
-/** Patroni's settings that have no counterpart, by their names in its file and in its store. */
+/**
+ * Lists the Patroni settings that have no direct equivalent, by their names in its file and its DCS, and explains what
+ * replaces each.
+ */
 final class PatroniReplacements {
     static final Replacements ALL = new Replacements("""
-            namespace = the cluster's name is enough
-            etcd, etcd3, consul, zookeeper, exhibitor, kubernetes, raft = the agents agree among themselves, and need no store beside them
-            citus = Citus is not looked after
-            standby_cluster = no cluster follows another one: promote this one before you move it
-            log = the agent's log goes to stderr, which the service manager keeps. QUORATE_AGENT_LOG_LEVEL=DEBUG has it say more
-            watchdog = the guard ends PostgreSQL when the agent hangs or dies. It needs no device
-            ctl = clusterctl gets in by a file for each person: 'quorate-agent access NAME'
-            restapi.authentication, restapi.allowlist, restapi.allowlist_include_members = nothing can be changed over HTTP. People use clusterctl
-            restapi.certfile, restapi.keyfile, restapi.keyfile_password, restapi.cafile, restapi.ciphers, restapi.verify_client = health checks are answered without TLS
-            restapi = nothing is to be set for it
-            ttl, loop_wait, retry_timeout, primary_race_backoff = lease.duration (6s) in the agent's file: so long after the loss of its host a primary is replaced. Agents speak to each other every second, so it can be shorter than a ttl
-            primary_start_timeout, master_start_timeout = primary_crash.action: restart and primary_crash.restart_timeout in the agent configuration file. For a value of 0, use primary_crash.action: failover
-            primary_stop_timeout, master_stop_timeout, postgresql.pg_ctl_timeout = each step has its own limit, and nothing is to be set for it
-            synchronous_mode, synchronous_mode_strict, synchronous_node_count = durability and acknowledgements in the agents' files, which hold from the founding on
-            maximum_lag_on_failover = max_lag_on_failover in the agents' files, which holds from the founding on
-            maximum_lag_on_syncnode = a standby that lags is not waited for as long as there is another one
-            failsafe_mode = a primary goes on as long as a majority of the agents reach each other
-            max_timelines_history, check_timeline = 'clusterctl history' has the last 1000 promotions
-            member_slots_ttl, postgresql.use_slots = the nodes keep WAL for each other, up to max_slot_wal_keep_size
-            ignore_slots = slots that somebody made by hand are left alone
-            pause = 'clusterctl pause', once the cluster runs
-            bootstrap.initdb, bootstrap.method = existing data are adopted. New ones have checksums, UTF8 and the locale C.UTF-8
-            bootstrap = was done when the cluster began, and is in the data: roles, databases, rights
-            postgresql.authentication.superuser = the agent needs no password: it has a socket of its own
-            postgresql.authentication.replication, postgresql.authentication.rewind, postgresql.pgpass = the nodes have a role and a password of their own. The old role stays in the data
-            postgresql.use_pg_rewind, postgresql.rewind, postgresql.remove_data_directory_* = a node that comes back is rewound or cloned by itself, and what it had is kept
-            postgresql.create_replica_method*, postgresql.basebackup = new standbys are cloned from the primary by pg_basebackup
-            postgresql.callbacks = hooks.on_role_change in the agent's file names one program, which gets other arguments: ROLE BEFORE CLUSTER NODE EPOCH
-            postgresql.pre_promote, postgresql.before_stop = no script is waited for. hooks.on_role_change in the agent's file is called after a change
-            postgresql.config_dir, postgresql.custom_conf = the adoption makes postgresql.user.conf and pg_hba.user.conf of them
-            postgresql.parameters_*, postgresql.pg_hba*, postgresql.pg_ident*, postgresql.pg_hosts* = all nodes have the same, whatever their part
-            postgresql.proxy_address = clients find the primary by 'clusterctl uri', or by health checks
-            postgresql.bin_name = PostgreSQL's programs have their usual names
-            postgresql.use_unix_socket, postgresql.use_unix_socket_repl, postgresql.krbsrvname = nothing is to be set for it
-            tags.clonefrom, tags.replicatefrom, tags.nostream = all standbys stream from the primary, and are cloned from it
-            tags = nodes have no tags: name the nodes that a load balancer is to ask""");
+            namespace = not needed: the cluster name is sufficient
+            etcd, etcd3, consul, zookeeper, exhibitor, kubernetes, raft = not needed: the agents form their own Raft group and use no external DCS
+            citus = Citus is not supported
+            standby_cluster = standby clusters are not supported: promote this cluster before you migrate it
+            log = the agent logs to stderr, which the service manager collects. Set QUORATE_AGENT_LOG_LEVEL=DEBUG for more detail
+            watchdog = not needed: the guard kills PostgreSQL if the agent hangs or dies, without a watchdog device
+            ctl = clusterctl authenticates with a client certificate file for each user: run 'quorate-agent access NAME'
+            restapi.authentication, restapi.allowlist, restapi.allowlist_include_members = not needed: the HTTP interface is read-only, and operators use clusterctl
+            restapi.certfile, restapi.keyfile, restapi.keyfile_password, restapi.cafile, restapi.ciphers, restapi.verify_client = health checks are served without TLS
+            restapi = no equivalent setting is needed
+            ttl, loop_wait, retry_timeout, primary_race_backoff = use lease.duration (default: 6s) in the agent configuration file. A primary is replaced this long after its host fails. Agents contact each other every second, so it can be shorter than a ttl
+            primary_start_timeout, master_start_timeout = use primary_crash.action: restart and primary_crash.restart_timeout in the agent configuration file. For a value of 0, use primary_crash.action: failover
+            primary_stop_timeout, master_stop_timeout, postgresql.pg_ctl_timeout = not needed: each step has a built-in time limit
+            synchronous_mode, synchronous_mode_strict, synchronous_node_count = use durability and acknowledgements in the agent configuration files. They take effect when the cluster is created
+            maximum_lag_on_failover = use max_lag_on_failover in the agent configuration files. It takes effect when the cluster is created
+            maximum_lag_on_syncnode = not needed: commits do not wait for a lagging standby while another one is available
+            failsafe_mode = not needed: the primary keeps running as long as a majority of the agents can reach each other
+            max_timelines_history, check_timeline = not needed: 'clusterctl history' shows the last 1000 promotions
+            member_slots_ttl, postgresql.use_slots = not needed: the nodes retain WAL for each other, up to max_slot_wal_keep_size
+            ignore_slots = not needed: manually created replication slots are left unchanged
+            pause = run 'clusterctl pause' once the cluster is running
+            bootstrap.initdb, bootstrap.method = existing data is adopted. A new data directory uses checksums, UTF8 and the locale C.UTF-8
+            bootstrap = not needed: this ran when the cluster was created, and its roles, databases and privileges are in the data
+            postgresql.authentication.superuser = not needed: the agent connects through its own socket, without a password
+            postgresql.authentication.replication, postgresql.authentication.rewind, postgresql.pgpass = not needed: Quorate uses its own replication role and password. The old role remains in the database
+            postgresql.use_pg_rewind, postgresql.rewind, postgresql.remove_data_directory_* = not needed: a returning node is rewound or cloned automatically, and its previous data is retained
+            postgresql.create_replica_method*, postgresql.basebackup = new standbys are cloned from the primary with pg_basebackup
+            postgresql.callbacks = use hooks.on_role_change in the agent configuration file. It names one program, which receives different arguments: ROLE BEFORE CLUSTER NODE EPOCH
+            postgresql.pre_promote, postgresql.before_stop = Quorate never waits for a script. hooks.on_role_change in the agent configuration file runs after a role change
+            postgresql.config_dir, postgresql.custom_conf = the adoption converts these files to postgresql.user.conf and pg_hba.user.conf
+            postgresql.parameters_*, postgresql.pg_hba*, postgresql.pg_ident*, postgresql.pg_hosts* = all nodes use the same settings, regardless of their role
+            postgresql.proxy_address = clients find the primary with 'clusterctl uri' or through health checks
+            postgresql.bin_name = the PostgreSQL programs must have their standard names
+            postgresql.use_unix_socket, postgresql.use_unix_socket_repl, postgresql.krbsrvname = no equivalent setting is needed
+            tags.clonefrom, tags.replicatefrom, tags.nostream = all standbys stream from the primary and are cloned from it
+            tags = nodes have no tags: list in the load balancer only the nodes that it should check""");
 
     private PatroniReplacements() {}
 }

@@ -3,7 +3,10 @@ package io.quorate.agent.adoption.importer;
 import java.util.Locale;
 import java.util.Set;
 
-/** Values as Patroni reads them. Each method throws IllegalArgumentException with a sentence that begins with "is". */
+/**
+ * Parses values as Patroni does. Each method throws IllegalArgumentException with a message that states the expected
+ * value.
+ */
 final class PatroniValues {
     private static final Set<String> TRUE = Set.of("true", "yes", "on", "1");
     private static final Set<String> FALSE = Set.of("false", "no", "off", "0");
@@ -13,7 +16,7 @@ final class PatroniValues {
     static boolean isTrue(String text) {
         String lower = text.strip().toLowerCase(Locale.ROOT);
         if (!TRUE.contains(lower) && !FALSE.contains(lower)) {
-            throw new IllegalArgumentException("is '" + text + "': allowed is true or false");
+            throw new IllegalArgumentException("invalid value \"" + text + "\": expected true or false");
         }
         return TRUE.contains(lower);
     }
@@ -21,7 +24,7 @@ final class PatroniValues {
     static int number(String text) {
         String plain = text.strip();
         if (!plain.matches("-?[0-9]{1,9}")) {
-            throw new IllegalArgumentException("is '" + text + "': allowed is a whole number");
+            throw new IllegalArgumentException("invalid value \"" + text + "\": expected an integer");
         }
         return Integer.parseInt(plain);
     }
@@ -29,7 +32,7 @@ final class PatroniValues {
     static long bytes(String text) {
         String plain = text.strip();
         if (!plain.matches("[0-9]{1,18}")) {
-            throw new IllegalArgumentException("is '" + text + "': allowed is a number of bytes");
+            throw new IllegalArgumentException("invalid value \"" + text + "\": expected a number of bytes");
         }
         return Long.parseLong(plain);
     }

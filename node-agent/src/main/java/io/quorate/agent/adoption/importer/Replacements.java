@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What takes the place of settings that have no counterpart. */
+/** A table that explains what replaces the settings that have no direct equivalent in Quorate. */
 final class Replacements {
     private static final String ANY = "*";
     private static final int MOST_NAMES = 10;
@@ -16,8 +16,10 @@ final class Replacements {
     private final Map<String, String> sentences = new LinkedHashMap<>();
 
     /**
-     * @param table lines {@code name, name = sentence}. A name stands for its section, too, and with a {@code *} for all that begin so; the first that
-     *     fits counts
+     * Parses the table.
+     *
+     * @param table lines of the form {@code name, name = sentence}. A name also matches the settings in its section,
+     *     and a trailing {@code *} matches every name with that prefix. The first match applies
      */
     Replacements(String table) {
         table.lines().forEach(line -> {
@@ -28,22 +30,22 @@ final class Replacements {
         });
     }
 
-    /** Has the table all of these? */
+    /** Returns true if the table has an entry for each of the given settings. */
     boolean cover(Map<String, Entry> rest) {
         return rest.keySet().stream().allMatch(name -> key(name).isPresent());
     }
 
     /**
-     * One remark for those that the same takes the place of.
+     * Adds one remark for each group of settings that share the same explanation.
      *
-     * @param rest what nobody has taken, by names as in the table
+     * @param rest the settings that were not imported, by the names that the table uses
      */
     void tell(Map<String, Entry> rest, Notes notes) {
         Map<String, Entry> first = new LinkedHashMap<>();
         Map<String, Set<String>> names = new HashMap<>();
         rest.forEach((name, entry) -> {
             Optional<String> key = key(name);
-            String sentence = key.map(sentences::get).orElse("not known here: nothing takes its place");
+            String sentence = key.map(sentences::get).orElse("unknown setting, which has no equivalent in Quorate");
             first.putIfAbsent(sentence, entry);
             names.computeIfAbsent(sentence, each -> new LinkedHashSet<>()).add(whole(entry, name, key.orElse(name)));
         });
@@ -66,7 +68,7 @@ final class Replacements {
                 : name.equals(key) || name.startsWith(key + ".") || name.startsWith(key + "[");
     }
 
-    /** The section in the place of its settings. */
+    /** Returns the name to report, which is that of the matching section instead of the individual setting. */
     private static String whole(Entry entry, String name, String key) {
         String before = entry.name().substring(0, entry.name().length() - name.length());
         return before + (key.endsWith(ANY) ? name : key);

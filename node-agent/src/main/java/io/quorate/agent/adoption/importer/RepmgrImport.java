@@ -6,9 +6,9 @@ import io.quorate.consensus.model.PostgresSettings;
 import java.util.List;
 import java.util.Optional;
 
-/** repmgr's configuration of a node in our words. PostgreSQL's settings are not in it. */
+/** Converts a node's repmgr configuration to a Quorate configuration. That file contains no PostgreSQL parameters. */
 final class RepmgrImport {
-    /** repmgr has none, and Debian calls a server so. */
+    /** The default cluster name. repmgr has no cluster name, and this is Debian's default name for a server. */
     private static final String CLUSTER = "main";
 
     private final ForeignText text;
@@ -28,23 +28,23 @@ final class RepmgrImport {
             throw new ConfigException(List.of(text.source() + ": " + Migration.NEITHER));
         }
         cluster();
-        required(file, "node_name", "the node's name").ifPresent(node::node);
-        required(file, "conninfo", "where others reach its PostgreSQL, such as 'host=db1 dbname=repmgr'")
+        required(file, "node_name", "the node name").ifPresent(node::node);
+        required(file, "conninfo", "the connection string with which other nodes reach this PostgreSQL server, such as 'host=db1 dbname=repmgr'")
                 .ifPresent(this::address);
-        required(file, "data_directory", "PostgreSQL's data directory").ifPresent(entry -> {
+        required(file, "data_directory", "the path of the PostgreSQL data directory").ifPresent(entry -> {
             node.set(entry, "postgres.data", entry.text());
             node.set(entry, "postgres.adopt", "true");
         });
         file.take("pg_bindir")
                 .filter(entry -> !entry.text().isEmpty())
                 .ifPresent(entry -> node.set(entry, "postgres.binaries", entry.text()));
-        // Theirs begins at 100 and has no end; ours at 50, and ends at 100.
+        // repmgr's priority defaults to 100 and has no maximum. Quorate's defaults to 50, with a maximum of 100.
         file.take("priority")
                 .flatMap(entry -> notes.read(entry, PatroniValues::number))
                 .ifPresent(number -> node.priority((Math.max(0, number) + 1) / 2));
         notes.remark(
                 text.whole("postgresql.conf"),
-                "PostgreSQL's settings stand there, and not in this file: the adoption takes them over");
+                "the PostgreSQL parameters are in that file and not in repmgr's: the adoption takes them over");
         RepmgrReplacements.ALL.tell(file.rest(), notes);
         notes.throwIfAnyProblem();
         return new Imported(node.node(), PostgresSettings.NONE, notes.remarks());
@@ -55,15 +55,14 @@ final class RepmgrImport {
         if (known.cluster().isEmpty()) {
             notes.remark(
                     text.whole("cluster"),
-                    "repmgr has no name for it. Here it is called " + CLUSTER
-                            + " for ever, unless you give --cluster NAME");
+                    "repmgr has no cluster name. The cluster will be named " + CLUSTER + ", which cannot be changed later, unless you specify --cluster NAME");
         }
     }
 
     private Optional<Entry> required(Entries file, String name, String what) {
         Optional<Entry> entry = file.take(name).filter(found -> !found.text().isBlank());
         if (entry.isEmpty()) {
-            notes.problem(text.whole(name), "is missing: allowed is " + what);
+            notes.problem(text.whole(name), "setting is missing: expected " + what);
         }
         return entry;
     }
@@ -81,7 +80,6 @@ final class RepmgrImport {
                 found -> node.postgres(entry, found),
                 () -> notes.problem(
                         entry,
-                        "names no host and port that others could reach: allowed is a connection string such as 'host=db1"
-                                + " port=5432 dbname=repmgr'"));
+                        "the value has no host and port that other nodes can reach: expected a connection string such as 'host=db1 port=5432 dbname=repmgr'"));
     }
 }

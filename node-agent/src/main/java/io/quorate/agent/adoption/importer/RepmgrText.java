@@ -10,15 +10,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the lines of {@code repmgr.conf}: {@code name = value}, the value in single quotes or bare. Old releases of repmgr took bare values with blanks,
- * and people still have them.
+ * Parses the {@code name = value} lines of {@code repmgr.conf}, where the value is single-quoted or unquoted. Old
+ * versions of repmgr accepted unquoted values with spaces, and such files are still in use.
  */
 final class RepmgrText {
     private static final Pattern LINE = Pattern.compile("([A-Za-z_][A-Za-z0-9_.]*)\\s*=?\\s*(.*)");
     private static final char QUOTE = '\'';
     private static final char BACKSLASH = '\\';
     private static final char COMMENT = '#';
-    /** What stands for the letters of the other after a backslash. */
+    /**
+     * The letters that form an escape sequence after a backslash. The next constant has the corresponding characters.
+     */
     private static final String ESCAPED = "bfnrt";
 
     private static final String MEANT = "\b\f\n\r\t";
@@ -28,7 +30,7 @@ final class RepmgrText {
 
     private RepmgrText() {}
 
-    /** Of a name that stands twice the last one counts. */
+    /** Parses the file. If a name appears twice, the last value applies. */
     static Entries read(ForeignText file) throws ConfigException {
         Map<String, Entry> entries = new LinkedHashMap<>();
         List<String> problems = new ArrayList<>();
@@ -41,7 +43,7 @@ final class RepmgrText {
             }
             Matcher matcher = LINE.matcher(line);
             if (!matcher.matches()) {
-                problems.add(file.source() + ":" + number + ": is no setting: allowed is NAME = 'VALUE'");
+                problems.add(file.source() + ":" + number + ": syntax error: expected NAME = 'VALUE'");
                 continue;
             }
             String name = matcher.group(1);
@@ -50,9 +52,9 @@ final class RepmgrText {
             if (value.isPresent()) {
                 entries.put(name, entry);
             } else {
-                // The text is not repeated: conninfo may have a password.
+                // Do not include the value in the message, because conninfo may contain a password.
                 problems.add(entry.told(
-                        "its quotes do not fit: allowed is 'VALUE' on one line, with '' for a quote within it"));
+                        "mismatched quotes: expected 'VALUE' on one line, with '' for a quote inside the value"));
             }
         }
         if (!problems.isEmpty()) {
@@ -61,7 +63,7 @@ final class RepmgrText {
         return new Entries(entries);
     }
 
-    /** Empty when a quoted one does not end, or is not all that there is. */
+    /** Parses a value. Returns empty if a quoted value is unterminated or is followed by other text. */
     private static Optional<String> value(String text) {
         if (text.isEmpty() || text.charAt(0) != QUOTE) {
             int comment = text.indexOf(COMMENT);
@@ -86,7 +88,7 @@ final class RepmgrText {
         return Optional.empty();
     }
 
-    /** Returns where the text goes on. */
+    /** Appends the character of an escape sequence, and returns the index after the sequence. */
     private static int escape(String text, int start, StringBuilder value) {
         int end = start;
         while (end < text.length() && end < start + MOST_DIGITS && Character.digit(text.charAt(end), OCTAL) >= 0) {

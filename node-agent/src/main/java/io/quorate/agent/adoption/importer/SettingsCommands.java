@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/** What one types into a shell to give a running cluster PostgreSQL's settings. */
+/** Generates the shell commands that apply PostgreSQL settings to a running cluster. */
 public final class SettingsCommands {
     private static final String SET = "clusterctl settings set";
     private static final String RESTART = "clusterctl restart --pending";
@@ -15,7 +15,7 @@ public final class SettingsCommands {
 
     private SettingsCommands() {}
 
-    /** Lines in their order; none for no settings. */
+    /** Returns the command lines in execution order, or an empty list if there are no settings. */
     public static List<String> of(PostgresSettings settings) {
         List<String> arguments = new ArrayList<>();
         settings.parameters().forEach((name, value) -> arguments.add(word(name + "=" + value)));
@@ -24,7 +24,8 @@ public final class SettingsCommands {
         arguments.addAll(slots(settings, slot -> !slot.isLogical()));
         List<String> lines = new ArrayList<>(command(arguments));
         if (settings.hasLogicalSlots()) {
-            // They need wal_level=logical in force, and count on the standbys from their next restart on.
+            // Logical slots require wal_level=logical to be in effect, and are usable on the standbys only after their
+            // next restart.
             lines.add(RESTART);
             lines.addAll(command(slots(settings, PermanentSlot::isLogical)));
             lines.add(RESTART);
@@ -46,7 +47,7 @@ public final class SettingsCommands {
                 : (SET + " \\\n  " + String.join(" \\\n  ", arguments)).lines().toList();
     }
 
-    /** One word for a shell, whatever stands in it. */
+    /** Quotes arbitrary text as a single shell word. */
     public static String word(String text) {
         return PLAIN.matcher(text).matches() ? text : "'" + text.replace("'", "'\\''") + "'";
     }

@@ -12,7 +12,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Collects PostgreSQL's settings of all nodes. What the cluster would refuse is left out, and told with the reason. */
+/**
+ * Collects the cluster-wide PostgreSQL settings. A setting that the cluster would reject is skipped, and reported with
+ * the reason.
+ */
 final class SharedDraft {
     private static final String SEGMENTS = "wal_keep_segments";
     private static final int SEGMENT_MEGABYTES = 16;
@@ -21,7 +24,11 @@ final class SharedDraft {
     private final Notes notes;
     private PostgresSettings accepted = PostgresSettings.NONE;
 
-    /** @param standbys how many other nodes with data there will be */
+    /**
+     * Creates an empty draft.
+     *
+     * @param standbys the number of other data nodes that the cluster will have
+     */
     SharedDraft(int standbys, Notes notes) {
         this.standbys = standbys;
         this.notes = notes;
@@ -40,7 +47,8 @@ final class SharedDraft {
             return;
         }
         Map<String, String> parameters = new TreeMap<>(accepted.parameters());
-        // YAML's blocks end with a line feed; a blank at the end is meant, as in log_line_prefix.
+        // Remove the line feed that ends a YAML block scalar, but keep trailing spaces, which are significant in
+        // log_line_prefix.
         String value = entry.text().replaceFirst("\\n+$", "");
         if (name.equalsIgnoreCase(SEGMENTS) && value.matches("[0-9]{1,6}")) {
             parameters.put("wal_keep_size", Integer.parseInt(value) * SEGMENT_MEGABYTES + "MB");
@@ -53,7 +61,7 @@ final class SharedDraft {
                         .withSlots(accepted.slots()));
     }
 
-    /** All that could be taken, or none: half a list lets others in. */
+    /** Adds all valid pg_hba.conf rules together, or none of them, because a partial list could admit other clients. */
     void hbaLines(List<Entry> lines) {
         List<String> allowed = lines(lines, line -> new PostgresSettings(Map.of(), List.of(line), List.of()));
         lines.stream()
@@ -99,7 +107,7 @@ final class SharedDraft {
         try {
             return NodeSettings.refusals(next.get(), standbys).stream().findFirst();
         } catch (IllegalArgumentException e) {
-            return Optional.of("is left out: " + e.getMessage());
+            return Optional.of("not imported: " + e.getMessage());
         }
     }
 

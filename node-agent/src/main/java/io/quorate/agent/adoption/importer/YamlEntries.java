@@ -16,11 +16,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads YAML as PyYAML does, which Patroni has: aliases stand for what they name, {@code <<} brings in what a section lacks, and of a key that stands
- * twice the last one counts.
+ * Reads YAML in the same way as PyYAML, which Patroni uses: aliases are expanded, {@code <<} merges in the keys that a
+ * section lacks, and the last of duplicate keys applies.
  */
 final class YamlEntries {
-    /** Aliases can make a small file endless. */
+    /** The maximum number of YAML nodes, because aliases can expand a small file without bound. */
     private static final int MOST_NODES = 10_000;
 
     private static final String MERGE = "<<";
@@ -35,8 +35,10 @@ final class YamlEntries {
     private int seen;
 
     /**
-     * @param text of a scalar; empty for a section, a list, and a key without a value
-     * @param children by their keys, of a list by {@code [0]}
+     * A parsed YAML node.
+     *
+     * @param text the value of a scalar; empty for a section, a list, or a key without a value
+     * @param children the child nodes by key; list items have keys such as {@code [0]}
      */
     private record Node(int line, Optional<String> text, Map<String, Node> children) {}
 
@@ -54,14 +56,14 @@ final class YamlEntries {
             if (parser.nextToken() != null) {
                 flatten("", node(parser));
                 if (parser.nextToken() != null) {
-                    throw problem(line(parser), "a second document begins here: allowed is one");
+                    throw problem(line(parser), "a second YAML document starts here: expected a single document");
                 }
             }
             return new Entries(entries);
         } catch (JsonProcessingException e) {
             throw notYaml(text, e);
         } catch (IOException e) {
-            throw new UncheckedIOException("reading from a string", e);
+            throw new UncheckedIOException("could not read YAML from a string", e);
         }
     }
 
@@ -79,14 +81,17 @@ final class YamlEntries {
         // Jackson names the class and the content of the token that it found instead of a key.
         return cause.getOriginalMessage().startsWith("Expected a field name")
                 ? problem(failedAt, "a list or a section is used as a key: expected the name of a setting")
-                : new ConfigException(List.of(source + ": not YAML: " + withoutText(cause.getOriginalMessage())));
+                : new ConfigException(List.of(source + ": invalid YAML: " + withoutText(cause.getOriginalMessage())));
     }
 
     private ConfigException problem(int line, String sentence) {
         return new ConfigException(List.of(source + ":" + line + ": " + sentence));
     }
 
-    /** The parser repeats the lines in question, further in than its own words. A password may stand there. */
+    /**
+     * Removes the quoted source lines from a parser message, because they may contain a password. The parser indents
+     * them further than its own text.
+     */
     private static String withoutText(String message) {
         return message.lines()
                 .filter(line -> !line.startsWith("    ") && !line.isBlank())
@@ -102,8 +107,7 @@ final class YamlEntries {
             if (named == null) {
                 throw problem(
                         line,
-                        "*" + parser.getText() + " stands for nothing: allowed is what has that anchor (&"
-                                + parser.getText() + ") before it");
+                        "undefined alias *" + parser.getText() + ": expected an anchor &" + parser.getText() + " earlier in the file");
             }
             return named;
         }
@@ -136,14 +140,14 @@ final class YamlEntries {
             if (earlier != null) {
                 notes.remark(
                         new Entry(source, line, key, ""),
-                        "stands twice, first at line " + earlier.line() + ": this one counts, as for Patroni");
+                        "duplicate key, first defined at line " + earlier.line() + ": the later value is used, as in Patroni");
             }
         }
         merged.forEach(children::putIfAbsent);
         return children;
     }
 
-    /** A section, or a list of them, of which the first counts. */
+    /** Merges a section or a list of sections. In a list, the first section that defines a key takes precedence. */
     private static void merge(Node value, Map<String, Node> merged) {
         value.children().forEach((key, child) -> {
             if (key.startsWith("[")) {
@@ -165,7 +169,7 @@ final class YamlEntries {
     private void flatten(String name, Node node) throws ConfigException {
         seen++;
         if (seen > MOST_NODES) {
-            throw problem(node.line(), "more than " + MOST_NODES + " settings come before this one: allowed are fewer");
+            throw problem(node.line(), "too many settings: expected at most " + MOST_NODES);
         }
         if (node.children().isEmpty()) {
             String text = node.text().orElse("");

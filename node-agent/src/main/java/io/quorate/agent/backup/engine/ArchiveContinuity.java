@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Finds the files that a recovery from the oldest backup to the primary's timeline would not find in the archive. Pure. */
+/**
+ * Finds the files that a recovery from the oldest backup to the primary's timeline would not find in the archive. This
+ * class has no side effects.
+ */
 final class ArchiveContinuity {
     private final ArchivedWal wal;
     private final TimelineHistory history;
@@ -34,8 +37,11 @@ final class ArchiveContinuity {
     record Horizon(long segment, Timeline timeline) {}
 
     /**
-     * @param backups those that lie on the primary's history, oldest first
-     * @param mayWalExpireEarly {@code repo1-retention-archive} may have removed the WAL between the oldest backups on purpose
+     * Computes the gaps in the archive.
+     *
+     * @param backups the backups in the primary's timeline history, oldest first
+     * @param mayWalExpireEarly true if {@code repo1-retention-archive} may have intentionally removed the WAL between
+     *     the oldest backups
      */
     ArchiveContinuity(
             ArchivedWal wal,
@@ -61,7 +67,10 @@ final class ArchiveContinuity {
         }
     }
 
-    /** Expiry removes all WAL between consecutive backups, oldest first. Returns the index of the first backup whose WAL it has kept. */
+    /**
+     * Ignores WAL that expiry has removed, which is all WAL between consecutive backups, oldest first. Returns the
+     * index of the first backup whose WAL was kept.
+     */
     private int skipExpiredWal() {
         int kept = 0;
         for (int i = 1; i < backups.size(); i++) {
@@ -129,7 +138,7 @@ final class ArchiveContinuity {
         return gaps;
     }
 
-    /** Returns the latest time that is known to lie before this segment. */
+    /** Returns the latest time that is known to precede this segment. */
     private Optional<Instant> lastTimeBefore(long segment) {
         return wal.archivedAt(history, segment - 1)
                 .or(() -> backups.stream()

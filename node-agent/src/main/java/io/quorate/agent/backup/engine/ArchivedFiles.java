@@ -30,7 +30,10 @@ import java.util.stream.Stream;
 final class ArchivedFiles implements AutoCloseable {
     private static final String HISTORY = "[0-9A-F]{8}\\.history";
 
-    /** The directory of an archive is named after the major version and the position of the system in the stanza's history. */
+    /**
+     * Matches an archived file. The directory of an archive is named after the major version and the position of the
+     * system in the stanza's history.
+     */
     private static final Pattern ARCHIVED = Pattern.compile("([0-9]{1,3})-([0-9]{1,9})/(?:(" + HISTORY
             + ")|[0-9A-F]{16}/(" + WalSegments.NAME + ")-[0-9a-f]{40}(?:\\.[a-z0-9]+)?)");
 
@@ -51,7 +54,7 @@ final class ArchivedFiles implements AutoCloseable {
         private static final long serialVersionUID = 1L;
 
         Unreadable(String name, String cause) {
-            super(name + " cannot be read from the archive: " + cause.strip().replaceAll("\\s+", " "));
+            super("could not read " + name + " from the archive: " + cause.strip().replaceAll("\\s+", " "));
         }
     }
 
@@ -65,9 +68,9 @@ final class ArchivedFiles implements AutoCloseable {
     }
 
     /**
-     * Lists the files. Only one instance may be open at a time.
+     * Lists the available files. Only one instance may be open at a time.
      *
-     * @param systems those of the stanza, in the order of its history
+     * @param systems the system identifiers of the stanza, in the order of its history
      * @param local the {@code pg_wal} of this system, if this host has its data
      */
     static ArchivedFiles open(
@@ -106,7 +109,10 @@ final class ArchivedFiles implements AutoCloseable {
         }
     }
 
-    /** Returns the segment size from the header; nothing for a file that is gone, or was recycled and not yet written. */
+    /**
+     * Returns the segment size from the header. Returns empty for a file that is gone, or was recycled and not yet
+     * written.
+     */
     static Optional<Long> segmentBytes(Path file, String name) throws IOException {
         try (InputStream content = Files.newInputStream(file)) {
             ByteBuffer header =

@@ -27,7 +27,7 @@ final class ArchivedWal implements RepositoryListing.Visitor {
             Pattern.compile("[0-9A-F]{16}/((?!0{8})[0-9A-F]{24})-[0-9a-f]{40}(\\.(gz|bz2|lz4|zst))?");
 
     private final long segmentBytes;
-    /** By timeline, then by the number of the first segment. */
+    /** The runs by timeline, and then by the number of their first segment. */
     private final Map<Timeline, NavigableMap<Long, Run>> runs = new HashMap<>();
 
     private final Set<String> historyFiles = new HashSet<>();

@@ -23,15 +23,16 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What the repository has for a stanza.
+ * Describes the contents of a stanza in the backup repository.
  *
- * @param systems identifiers of the database systems that it has had, unsigned, the present one last; none before the stanza is made
- * @param backups oldest first
- * @param lastSegment of the archive of the present one; empty when there is none
- * @param areAllOwn no backup was made by anybody but Quorate
- * @param tablespaces places by OID, of the one backup that was asked for
+ * @param systems the unsigned identifiers of the database systems that the stanza has had, with the current one last;
+ *     empty before the stanza is created
+ * @param backups the backups, oldest first
+ * @param lastSegment the last archived segment of the current system; empty if there is none
+ * @param areAllOwn true if Quorate took all backups
+ * @param tablespaces the tablespace paths by OID, for the one backup that was requested
  * @param archiveId the directory of the current system's WAL, such as {@code 15-1}
- * @param details by label
+ * @param details the details of each backup, by label
  */
 public record BackupInfo(
         List<Long> systems,
@@ -85,10 +86,10 @@ public record BackupInfo(
     }
 
     /**
-     * What only the inspection of the repository needs to know about a backup.
+     * The details of a backup that only the repository inspection needs.
      *
      * @param references the labels of the prior backups that hold some of its files
-     * @param pageErrors the files with invalid page checksums; known only for the one backup that was asked for
+     * @param pageErrors the files with invalid page checksums; known only for the one backup that was requested
      * @param markedFiles the files of this backup in which verification has found invalid page checksums
      */
     public record Details(
@@ -116,7 +117,7 @@ public record BackupInfo(
         return !systems.isEmpty();
     }
 
-    /** Requires that the stanza exists. */
+    /** Returns the contents of the repository. The stanza must exist. */
     public RepositoryContents contents() {
         return new RepositoryContents(backups, systems.get(systems.size() - 1), lastSegment);
     }
@@ -129,7 +130,7 @@ public record BackupInfo(
         return Stream.ofNullable(details.get(label));
     }
 
-    /** Returns the most serious damage of a backup; empty for a sound one. */
+    /** Returns the most serious damage of a backup, or empty if the backup is intact. */
     public Optional<Damage> damage(String label) {
         return detailsOf(label).flatMap(each -> each.damage().stream()).sorted().findFirst();
     }
@@ -179,7 +180,7 @@ public record BackupInfo(
         return new BackupInfo(systems, marked, lastSegment, areAllOwn, tablespaces, archiveId, changed);
     }
 
-    /** Returns the online backups of the current data that lie on this history, with their WAL ranges. */
+    /** Returns the online backups of the current data that are in this timeline history, with their WAL ranges. */
     List<ArchiveContinuity.Backup> withWal(TimelineHistory history) {
         List<ArchiveContinuity.Backup> all = new ArrayList<>();
         for (StoredBackup backup : present()) {
@@ -197,19 +198,21 @@ public record BackupInfo(
         return all;
     }
 
-    /** Of the data that the stanza goes on with. */
+    /** Returns the backups of the stanza's current database system. */
     public List<StoredBackup> present() {
         return backups.stream().filter(backup -> !backup.isFormer()).toList();
     }
 
-    /** Of those. */
+    /** Returns the newest backup of the stanza's current database system. */
     public Optional<StoredBackup> newest() {
         return present().stream().reduce((earlier, later) -> later);
     }
 
     /**
-     * @param json as {@code pgbackrest info --repo=1 --output=json} prints it for one stanza
-     * @throws IOException if it has another form, or says that the repository cannot be read
+     * Parses the output of {@code pgbackrest info}.
+     *
+     * @param json the output of {@code pgbackrest info --repo=1 --output=json} for one stanza
+     * @throws IOException if the output has an unexpected format, or reports that the repository cannot be read
      */
     static BackupInfo parse(String json) throws IOException {
         JsonNode stanza = stanza(json);
@@ -246,7 +249,10 @@ public record BackupInfo(
                 .with(Damage.FAILED_VERIFICATION, marked);
     }
 
-    /** pgBackRest also sets "error" for a backup that refers to a file with page errors in a prior backup. */
+    /**
+     * Parses the details of one backup. pgBackRest also sets "error" for a backup that refers to a file with page
+     * errors in a prior backup.
+     */
     private static Details details(JsonNode backup) {
         String marked = backup.path("annotation").path(DAMAGED).asText("").strip();
         String failed = backup.path("annotation").path(FAILED).asText("");
@@ -275,7 +281,7 @@ public record BackupInfo(
     private static JsonNode stanza(String json) throws IOException {
         JsonNode all = new ObjectMapper().readTree(json);
         if (!all.isArray()) {
-            throw new IOException("pgbackrest info has printed no list of stanzas");
+            throw new IOException("unexpected output from pgbackrest info: expected a list of stanzas");
         }
         List<JsonNode> statuses = new ArrayList<>();
         all.path(0).path("repo").forEach(repository -> statuses.add(repository.path("status")));
@@ -284,8 +290,7 @@ public record BackupInfo(
         }
         for (JsonNode status : statuses) {
             if (!READABLE.contains(status.path("code").asInt())) {
-                throw new IOException("pgbackrest cannot read the repository: "
-                        + status.path("message").asText().lines().findFirst().orElse(""));
+                throw new IOException("pgbackrest could not read the repository: " + status.path("message").asText().lines().findFirst().orElse(""));
             }
         }
         return all.path(0);
@@ -323,7 +328,7 @@ public record BackupInfo(
             return Instant.ofEpochSecond(seconds.asLong());
         } catch (DateTimeException e) {
             throw new IOException(
-                    "pgbackrest info says " + seconds + " of a backup's " + which + ": expected a time", e);
+                    "invalid value " + seconds + " for a backup's " + which + " time in the output of pgbackrest info: expected a timestamp", e);
         }
     }
 }

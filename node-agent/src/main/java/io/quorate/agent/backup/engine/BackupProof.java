@@ -18,15 +18,19 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Proves the newest backup: restores it into a directory of its own, replays all WAL that the archive has, reads every table, and removes it again. Nobody
- * else reaches the server of the proof, and it archives and sends nothing.
+ * Verifies the newest backup: restores it into a separate directory, replays all WAL in the archive, reads every table,
+ * and removes the copy again. The temporary server accepts no other clients, and neither archives nor sends WAL.
  */
 public final class BackupProof {
     private final ServerContext on;
     private final Path place;
     private final ScratchServer server;
 
-    /** @param what was read and checked, for people */
+    /**
+     * The result of a successful verification.
+     *
+     * @param what a description of what was read and checked
+     */
     public record Result(StoredBackup backup, String what) {}
 
     public BackupProof(ServerContext on) {
@@ -41,7 +45,7 @@ public final class BackupProof {
         BackupInfo info = tool.info(deadline);
         StoredBackup newest = info.newest()
                 .orElseThrow(() -> new NotBegun(
-                        "this node sees no backup in the repository: there is none yet, or the nodes do not share it"));
+                        "this node finds no backup in the repository: either none exists yet, or the nodes do not share the repository"));
         String last =
                 info.lastSegment().orElseThrow(() -> new NotBegun("the archive has no WAL for " + newest.label()));
         tidy();
@@ -54,11 +58,10 @@ public final class BackupProof {
             options.add("--tablespace-map-all=" + elsewhere());
             tool.restore(newest, place, options, phases, deadline);
             phases.accept("replaying WAL");
-            String failure = "the WAL in the archive cannot be replayed up to " + last;
+            String failure = "could not replay the archived WAL up to " + last;
             server.serve(new WalSupply(plan, Optional.of(last), Optional.empty(), true), failure, deadline);
             if (!server.hasReplayedAll()) {
-                throw new OperationFailed(failure + ": the recovery ends with "
-                        + server.lastSegment().orElse("the backup"));
+                throw new OperationFailed(failure + ": recovery ended at " + server.lastSegment().orElse("the end of the backup"));
             }
             phases.accept("reading every table");
             String checks = new PageChecksums(server, place, elsewhere(), tool)
@@ -83,12 +86,12 @@ public final class BackupProof {
         }
     }
 
-    /** What is to stay free for the log stays free. */
+    /** Fails if there is not enough disk space for the copy. The space reserved for the Raft log stays free. */
     private void requireRoom(StoredBackup backup) throws NotBegun {
         long needed = backup.databaseBytes() + on.settings().reserved().bytes();
         if (Objects.requireNonNull(place.getParent()).toFile().getUsableSpace() < needed) {
             throw new NotBegun(
-                    "there is no room for a copy of the data in " + place + ": it needs " + (needed >> 20) + " MB");
+                    "not enough disk space for a copy of the data in " + place + ": " + (needed >> 20) + " MB are needed");
         }
     }
 
@@ -100,7 +103,7 @@ public final class BackupProof {
         return Files.exists(place) || Files.exists(elsewhere());
     }
 
-    /** Leaves nothing of a proof, also of one whose agent was lost. */
+    /** Removes everything that a verification has created, including one that was interrupted by an agent crash. */
     public void tidy() throws IOException, InterruptedException {
         server.end();
         for (Path left : List.of(place, elsewhere())) {

@@ -18,13 +18,13 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What speaks against a plan for backups on this host, before anything relies on it. */
+/** Validates a backup plan on this host, before anything relies on it. */
 public final class BackupTrial {
     private static final Pattern VERSION = Pattern.compile("pgBackRest ([0-9]{1,4}(\\.[0-9]{1,4}){1,2})");
     private static final String ARCHIVE_COMMAND = "archive_command";
     private static final String OLDEST = "2.45";
     private static final String WITH_SFTP = "2.46";
-    /** By pgBackRest's release notes; by the major release of PostgreSQL. */
+    /** The minimum pgBackRest version for each PostgreSQL major version, according to pgBackRest's release notes. */
     private static final NavigableMap<Integer, String> NEEDED =
             new TreeMap<>(Map.of(0, OLDEST, 16, "2.46", 17, "2.53.1", 18, "2.55"));
 
@@ -36,7 +36,9 @@ public final class BackupTrial {
         this.plan = plan;
     }
 
-    /** A sentence with the remedy; empty when this host can make and restore backups so. */
+    /**
+     * Returns the problem with the plan, including a hint, or empty if this host can take and restore backups with it.
+     */
     public Optional<String> obstacle(Deadline deadline) throws InterruptedException {
         Optional<String> ofProgram = ofProgram(deadline);
         if (ofProgram.isPresent()) {
@@ -52,16 +54,16 @@ public final class BackupTrial {
             String words = String.valueOf(e.getMessage());
             return Optional.of(
                     words.contains("sftp") && words.contains("not allowed")
-                            ? "a repository by SFTP needs pgBackRest " + WITH_SFTP + " or later (" + words + ")"
+                            ? "an SFTP repository needs pgBackRest " + WITH_SFTP + " or later (" + words + ")"
                             : words);
         }
     }
 
     /**
-     * Allows this node to create the stanza if the change of the parameters introduces a new one. A stanza that only seems new, because the
-     * same repository is named differently while it is not mounted, gets no permission.
+     * Allows this node to create the stanza if the change of the parameters introduces a new one. A stanza that only
+     * seems new, because the same repository is named differently while it is not mounted, gets no permission.
      *
-     * @param before the cluster-wide parameters that are in force
+     * @param before the cluster-wide parameters that are in effect
      * @param wanted the parameters of this plan
      */
     public void permitNewStanza(Map<String, String> before, Map<String, String> wanted, Deadline deadline)
@@ -82,7 +84,9 @@ public final class BackupTrial {
         }
     }
 
-    /** Returns whether this plan, whose stanza does not exist, cannot mean an existing stanza of the previous plan. */
+    /**
+     * Returns true if this plan, whose stanza does not exist, cannot refer to an existing stanza of the previous plan.
+     */
     private boolean differsFrom(BackupPlan previous, Deadline deadline) throws IOException, InterruptedException {
         if (!plan.mayShareStanzaWith(previous) || new StanzaRecord(on, previous).mayCreate(Instant.now())) {
             return true;
@@ -95,12 +99,12 @@ public final class BackupTrial {
         }
     }
 
-    /** Whether pgBackRest is installed, and knows this release of PostgreSQL. */
+    /** Returns a problem if pgBackRest is not installed, or does not support this node's PostgreSQL major version. */
     public Optional<String> ofProgram(Deadline deadline) throws InterruptedException {
         return ofProgram(on, DataDirectoryLook.majorVersion(on.files().data()).orElse(0), deadline);
     }
 
-    /** Checks the same for another major version of PostgreSQL. */
+    /** Returns a problem if pgBackRest is not installed, or does not support the given PostgreSQL major version. */
     public static Optional<String> ofProgram(ServerContext on, int postgresVersion, Deadline deadline)
             throws InterruptedException {
         String missing = "pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest)";
@@ -119,9 +123,7 @@ public final class BackupTrial {
         String needed = Objects.requireNonNull(NEEDED.floorEntry(release)).getValue();
         return Arrays.compare(numbers(installed), numbers(needed)) >= 0
                 ? Optional.empty()
-                : Optional.of("pgBackRest is " + installed + ": "
-                        + (needed.equals(OLDEST) ? "Quorate" : "PostgreSQL " + release) + " needs " + needed
-                        + " or later");
+                : Optional.of("pgBackRest " + installed + " is installed, but " + (needed.equals(OLDEST) ? "Quorate" : "PostgreSQL " + release) + " needs " + needed + " or later");
     }
 
     private static int[] numbers(String version) {
@@ -130,14 +132,17 @@ public final class BackupTrial {
                 .toArray();
     }
 
-    /** One that is missing is not made: its volume may not be mounted. */
+    /**
+     * Returns a problem if the directory is not writable. A missing directory is not created, because its volume may
+     * not be mounted.
+     */
     public static Optional<String> unwritable(ServerContext on, String directory, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> trial = List.of("/bin/sh", "-c", "test -d \"$0\" && test -w \"$0\"", directory);
         return on.programs().other(trial, deadline, line -> {}).isSuccess()
                 ? Optional.empty()
                 : Optional.of(
-                        directory + " is no directory here that PostgreSQL's user may write to: mount it, or make it");
+                        directory + " is not a directory that the PostgreSQL user can write to on this node; mount or create it");
     }
 
     private Optional<String> ofStanza(Deadline deadline) throws IOException, OperationFailed, InterruptedException {

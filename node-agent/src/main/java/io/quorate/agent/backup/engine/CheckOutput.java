@@ -30,7 +30,11 @@ final class CheckOutput implements Consumer<String> {
     private String previous = "";
     private boolean isDamaged;
 
-    /** @param failure says what has failed if the program does */
+    /**
+     * Creates a parser for one program run.
+     *
+     * @param failure the start of the error message if the program fails
+     */
     CheckOutput(String failure) {
         this.failure = failure;
     }
@@ -52,6 +56,8 @@ final class CheckOutput implements Consumer<String> {
     }
 
     /**
+     * Fails unless the program succeeded.
+     *
      * @throws DamagedData if the program failed and reported damage
      * @throws OperationFailed if it failed for another reason
      */

@@ -6,12 +6,15 @@ import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads pgBackRest's lines, and tells in steps how far a backup or a restore is, and how long the rest will take. */
+/**
+ * Parses pgBackRest's output, and reports the progress of a backup or a restore in steps, with an estimate of the
+ * remaining time.
+ */
 final class CopyProgress implements Consumer<String> {
     private static final Pattern PROGRESS = Pattern.compile("[(, ]([0-9]{1,3})(?:\\.[0-9]+)?%\\)");
     private static final int ALL = 100;
     private static final int STEP = 10;
-    /** After each line: a small database needs none. */
+    /** The minimum time between two reports, so that a small database produces none. */
     private static final Duration QUIET = Duration.ofSeconds(3);
 
     private final Consumer<String> phases;

@@ -7,6 +7,6 @@ public final class DamagedData extends OperationFailed {
     private static final long serialVersionUID = 1L;
 
     DamagedData(String detail) {
-        super("the restored data are damaged: " + detail);
+        super("the restored data is damaged: " + detail);
     }
 }

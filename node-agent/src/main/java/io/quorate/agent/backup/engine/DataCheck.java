@@ -17,14 +17,18 @@ final class DataCheck {
     private static final String SIZE =
             "SELECT pg_size_pretty(sum(pg_database_size(oid))) FROM pg_database WHERE datallowconn AND datconnlimit <> -2";
 
-    /** A prepared transaction keeps its locks after recovery, and can only be rolled back in its own database. */
+    /**
+     * Rolls back the prepared transactions. They keep their locks after recovery, and can only be rolled back in their
+     * own database.
+     */
     private static final String RELEASE_LOCKS =
             "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = current_database() \\gexec\n";
 
     /**
-     * Each table is read in a transaction of its own, so their number is not limited by max_locks_per_transaction. Unlike pg_dump this includes
-     * materialized views, the catalogs and the tables of extensions. The output function of an extension's type may need a preloaded library; such
-     * rows are compared with themselves instead, which also fetches and decompresses every value.
+     * Reads every table. Each table is read in its own transaction, so their number is not limited by
+     * max_locks_per_transaction. Unlike pg_dump this includes materialized views, the catalogs and the tables of
+     * extensions. The output function of an extension's type may need a preloaded library; such rows are compared with
+     * themselves instead, which also fetches and decompresses every value.
      */
     private static final String READ_TABLES = """
             SELECT format(CASE
@@ -40,7 +44,10 @@ final class DataCheck {
 
     private static final String HAS_AMCHECK = "SELECT EXISTS (SELECT FROM pg_extension WHERE extname = 'amcheck')";
 
-    /** pg_upgrade keeps the old version of the extension, which lacks functions that pg_amcheck calls. An event trigger may forbid DDL. */
+    /**
+     * Updates amcheck, because pg_upgrade keeps the old version of the extension, which lacks functions that pg_amcheck
+     * calls. Event triggers are disabled first, because one may forbid DDL.
+     */
     private static final String UPDATE_AMCHECK =
             "UPDATE pg_event_trigger SET evtenabled = 'D';\nALTER EXTENSION amcheck UPDATE;\n";
 
@@ -51,7 +58,7 @@ final class DataCheck {
     }
 
     /**
-     * Returns a description of what was checked.
+     * Runs the checks, and returns a description of what was checked.
      *
      * @throws DamagedData if PostgreSQL reports damage
      * @throws OperationFailed if the check could not be completed for another reason
@@ -65,7 +72,7 @@ final class DataCheck {
                 Files.isExecutable(server.programs(deadline).directory().resolve("pg_amcheck"));
         boolean hasRunAmcheck = false;
         for (ListedDatabase database : databases) {
-            CheckOutput output = new CheckOutput("a table of database " + database.quotedName() + " cannot be read");
+            CheckOutput output = new CheckOutput("could not read a table in database " + database.quotedName());
             output.require(server.script(database.uri(), RELEASE_LOCKS + READ_TABLES + HAS_AMCHECK, output, deadline));
             if (hasProgram && server.scriptOutput().endsWith("t")) {
                 amcheck(database, deadline);
@@ -77,7 +84,7 @@ final class DataCheck {
     }
 
     private String query(String sql, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        CheckOutput output = new CheckOutput("the list of databases cannot be read");
+        CheckOutput output = new CheckOutput("could not list the databases");
         output.require(server.script(server.maintenanceDatabase(), sql, output, deadline));
         return server.scriptOutput();
     }

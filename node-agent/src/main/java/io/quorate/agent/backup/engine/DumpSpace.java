@@ -14,7 +14,10 @@ import java.util.Optional;
  * advance, so the free space is measured while it is written.
  */
 final class DumpSpace {
-    /** Covers what pg_dump writes between two measurements, so that the free space stays above {@code raft.min_free_space}. */
+    /**
+     * A margin for what pg_dump writes between two measurements, so that the free space stays above
+     * {@code raft.min_free_space}.
+     */
     private static final long MARGIN = 32L << 20;
 
     private final Path directory;
@@ -39,7 +42,7 @@ final class DumpSpace {
         return false;
     }
 
-    /** Returns why nothing more may be written. */
+    /** Returns a message if the disk space is too low to continue writing. */
     Optional<String> shortage() {
         if (!isShared) {
             return Optional.empty();

@@ -26,11 +26,11 @@ import java.util.stream.Stream;
 
 /** Writes the files that are missing in the directory of one dump. A file gets its name only when it is complete and flushed to disk. */
 final class DumpWriter {
-    /** This file has one line for each database that is missing from the dump. */
+    /** The name of the file that has one line for each database that is missing from the dump. */
     static final String OMISSIONS = "NOT_DUMPED.txt";
 
     private static final Duration CONNECT = Duration.ofSeconds(5);
-    /** A table that is locked for longer must not delay the other databases. */
+    /** The lock timeout. A table that is locked for longer must not delay the other databases. */
     private static final Duration LOCK_WAIT = Duration.ofSeconds(30);
 
     private static final String GLOBALS = "globals.sql";
@@ -45,6 +45,8 @@ final class DumpWriter {
     private final DumpSpace space;
 
     /**
+     * The result of writing one dump.
+     *
      * @param failures for each file that could not be written, its subject and the cause
      * @param closed the quoted names of the databases that do not accept connections, which pg_dumpall omits too
      */
@@ -72,7 +74,7 @@ final class DumpWriter {
             Optional<ListedDatabase> database = Optional.of(listed);
             Optional<String> failure = write(listed);
             if (failure.isPresent()) {
-                // It may have been dropped, renamed or closed since it was listed.
+                // The database may have been dropped, renamed or closed to connections since it was listed.
                 database = databases().stream()
                         .filter(now -> now.oid() == listed.oid())
                         .findFirst();
@@ -88,7 +90,10 @@ final class DumpWriter {
         return new Outcome(failures, closed);
     }
 
-    /** A primary behind a network partition may not know yet that it has been replaced. */
+    /**
+     * Lists the databases, and fails if this server is not the primary. A primary behind a network partition may not
+     * know yet that it has been replaced.
+     */
     private List<ListedDatabase> databases() throws SQLException, NotBegun {
         try (ServerSession session = on.sessions().open(Deadline.in(CONNECT))) {
             if (session.isTrue("SELECT pg_is_in_recovery()")) {
@@ -100,7 +105,7 @@ final class DumpWriter {
         }
     }
 
-    /** Returns the cause of a failure. */
+    /** Dumps the roles and tablespaces. Returns the cause if that fails. */
     private Optional<String> writeGlobals() throws IOException, SQLException, OperationFailed, InterruptedException {
         if (fileNames().contains(GLOBALS)) {
             return Optional.empty();
@@ -122,7 +127,7 @@ final class DumpWriter {
         return finish(failure, GLOBALS);
     }
 
-    /** Returns the cause of a failure. */
+    /** Dumps one database. Returns the cause if that fails. */
     private Optional<String> write(ListedDatabase database) throws IOException, OperationFailed, InterruptedException {
         Set<String> present = fileNames();
         String usual = database.encodedName() + DUMP;
@@ -143,12 +148,15 @@ final class DumpWriter {
         return finish(failure.isPresent() ? failure : readBack(), name);
     }
 
-    /** pg_dump exits with 0 if only its last write fails, which for a small database is the only one. */
+    /**
+     * Reads the dump back with pg_restore, because pg_dump exits with 0 if only its last write fails. For a small
+     * database that is the only write.
+     */
     private Optional<String> readBack() throws OperationFailed, InterruptedException {
         ProgramRun run = on.programs()
                 .run("pg_restore", List.of("--file=/dev/null", unfinished().toString()), restartedDeadline());
         return failure("pg_restore", run)
-                .map(cause -> "the file cannot be read back; check the free space in " + directory + ": " + cause);
+                .map(cause -> "could not read the dump file back; check the free space in " + directory + ": " + cause);
     }
 
     private Optional<String> run(String program, List<String> arguments) throws OperationFailed, InterruptedException {
@@ -176,12 +184,15 @@ final class DumpWriter {
                 : Optional.of(cause.substring(0, Math.min(cause.length(), LONGEST_CAUSE)));
     }
 
-    /** A program that has stalled must not use up the time of the next one. */
+    /** Returns a fresh deadline, so that a program that has stalled does not use up the time of the next one. */
     private Deadline restartedDeadline() {
         return deadline.extendedBy(Optional::empty);
     }
 
-    /** A network file system may report a full disk only when the file is flushed. */
+    /**
+     * Flushes and renames the finished file, or deletes it after a failure. A network file system may report a full
+     * disk only when the file is flushed.
+     */
     private Optional<String> finish(Optional<String> failure, String name) throws IOException {
         if (failure.isPresent()) {
             on.writer().delete(unfinished());

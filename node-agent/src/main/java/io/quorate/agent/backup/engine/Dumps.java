@@ -27,18 +27,18 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Maintains the dumps of all databases: a directory for each time, with a file for each database and one for the global objects. Only a complete dump
- * is named by its time alone, and only such a dump counts for the schedule and makes older complete ones expire. Dumps are made on the primary, because
- * a standby cancels long queries.
+ * Maintains the dumps of all databases: a directory for each dump time, with a file for each database and one for the
+ * global objects. Only a complete dump is named by its time alone, and only such a dump counts for the schedule and
+ * makes older complete ones expire. Dumps are taken on the primary, because a standby cancels long queries.
  */
 public final class Dumps {
-    /** By so much those of the nodes may differ. */
+    /** The tolerated difference between the clocks of the nodes. */
     private static final Duration CLOCKS = Duration.ofMinutes(5);
 
     private static final String COMPLETE = "";
-    /** Some databases could not be dumped. The files of the others are usable. */
+    /** The suffix of a dump in which some databases are missing. The files of the others are usable. */
     private static final String INCOMPLETE = ".incomplete";
-    /** The directory is being written or removed. */
+    /** The suffix of a directory that is being written or removed. */
     private static final String PARTIAL = ".partial";
 
     private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmm'Z'", Locale.ROOT);
@@ -48,7 +48,11 @@ public final class Dumps {
     private final DumpPlan plan;
     private final Path place;
 
-    /** @param closed the quoted names of the databases that were omitted because they do not accept connections */
+    /**
+     * A completed dump.
+     *
+     * @param closed the quoted names of the databases that were omitted because they do not accept connections
+     */
     public record Made(Path directory, List<String> closed) {
         @Override
         public String toString() {
@@ -65,7 +69,10 @@ public final class Dumps {
         this.place = Path.of(plan.directory()).resolve(on.settings().cluster());
     }
 
-    /** When the newest one was begun; empty when there is none. What a wrong clock has named does not count. */
+    /**
+     * Returns the start time of the newest complete dump, or empty if there is none. Dumps that a wrong clock has dated
+     * in the future are ignored.
+     */
     public Optional<Instant> last(Instant now) throws IOException {
         return newest(COMPLETE, now).map(time -> time.toInstant(ZoneOffset.UTC));
     }
@@ -89,8 +96,8 @@ public final class Dumps {
     }
 
     /**
-     * Makes a dump and removes the expired ones. Until the next dump is due, an incomplete one is continued instead, so that a retry does not read
-     * every database again.
+     * Takes a dump and removes the expired ones. Until the next dump is due, an incomplete one is continued instead, so
+     * that a retry does not read every database again.
      *
      * @throws OperationFailed if the dump is incomplete
      */
@@ -131,14 +138,16 @@ public final class Dumps {
                 + (shown < failures.size() ? "; and " + (failures.size() - shown) + " more" : "");
     }
 
-    /** A mount point is an ordinary directory while nothing is mounted on it, but it lacks the cluster's subdirectory. */
+    /**
+     * Fails if the dump volume is not mounted. An unused mount point is an ordinary directory, but it lacks the
+     * cluster's subdirectory.
+     */
     private void requireMounted() throws IOException, NotBegun {
         if (!Files.isDirectory(Path.of(plan.directory()))) {
-            throw new NotBegun(plan.directory() + " is no directory: mount it, or make it");
+            throw new NotBegun(plan.directory() + " is not a directory; mount or create it");
         }
         if (isDirectoryRemembered() && !Files.isDirectory(place)) {
-            throw new NotBegun(place + " held the dumps of this cluster and is missing now. Mount " + plan.directory()
-                    + ", or, if the dumps were removed on purpose, create " + place + " as PostgreSQL's user");
+            throw new NotBegun(place + " held the dumps of this cluster and is missing now. Mount " + plan.directory() + ", or, if the dumps were removed on purpose, create " + place + " as the PostgreSQL user");
         }
     }
 
@@ -149,12 +158,17 @@ public final class Dumps {
         }
     }
 
-    /** Reads only the local state directory. */
+    /**
+     * Returns true if this node has recorded that the cluster's subdirectory exists. Reads only the local state
+     * directory.
+     */
     public boolean isDirectoryRemembered() throws IOException {
         return Files.exists(record()) && RawText.read(record()).equals(RawText.of(place + "\n"));
     }
 
-    /** Allows dumps to begin again in an empty directory when they are turned on again. */
+    /**
+     * Deletes the record of the directory, so that dumps can start in an empty directory when they are enabled again.
+     */
     public void forgetDirectory() throws IOException {
         if (isDirectoryRemembered()) {
             on.writer().delete(record());
@@ -165,7 +179,10 @@ public final class Dumps {
         return on.files().state().resolve("dump_directory.txt");
     }
 
-    /** An incomplete dump expires as if it were complete, so that a lasting failure does not fill the disk. */
+    /**
+     * Removes the expired dumps. An incomplete dump expires as if it were complete, so that a lasting failure does not
+     * fill the disk.
+     */
     private void expire(LocalDateTime newest, boolean isComplete) throws IOException {
         List<LocalDateTime> complete = until(newest, COMPLETE);
         List<LocalDateTime> incomplete = until(newest, INCOMPLETE);
@@ -182,13 +199,13 @@ public final class Dumps {
         }
     }
 
-    /** A half-removed dump must not keep the name of a usable one. */
+    /** Renames a dump and then deletes it, so that a half-removed dump does not keep the name of a usable one. */
     private void remove(LocalDateTime time, String suffix) throws IOException {
         on.writer().rename(path(time, suffix), path(time, PARTIAL));
         FileTree.remove(path(time, PARTIAL));
     }
 
-    /** Of an agent that was lost, or of the primary before. */
+    /** Removes the partial dumps that a crashed agent or the previous primary has left. */
     private void removeUnfinished() throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(place, "[0-9]*Z*" + PARTIAL)) {
             for (Path entry : entries) {
@@ -216,7 +233,10 @@ public final class Dumps {
         return found;
     }
 
-    /** Whatever has another name is somebody else's. */
+    /**
+     * Parses the time in a dump's name. Returns empty for any other name, because that entry was not created by
+     * Quorate.
+     */
     private static Optional<LocalDateTime> time(String name) {
         try {
             return Optional.of(LocalDateTime.parse(name, NAME));

@@ -13,8 +13,8 @@ import java.util.Locale;
  */
 record ListedDatabase(long oid, String hexName, String encoding, boolean acceptsConnections) {
     /**
-     * Lists the databases that can contain user data, one ASCII line each. An invalid database is the remainder of an interrupted DROP DATABASE, and
-     * template0 is never changed.
+     * Lists the databases that can contain user data, one ASCII line each. It excludes invalid databases, which are
+     * left by an interrupted DROP DATABASE, and template0, which is never changed.
      */
     static final String QUERY =
             "SELECT concat_ws(' ', oid, encode(replace(datname::text, chr(92), repeat(chr(92), 2))::bytea, 'hex'),"

@@ -17,13 +17,16 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Makes another database system of data that were shut down in order. Its WAL begins anew, and nothing of before the restore fits to it: no standby
- * follows from there, no segment is taken for one of its own. pg_createsubscriber does the same to a copy.
+ * Turns cleanly shut down data into a new database system. Its WAL starts afresh and is incompatible with everything
+ * from before the restore: no standby can follow from there, and no old segment is mistaken for one of its own.
+ * pg_createsubscriber does the same to a copy.
  */
 final class NewIdentity {
-    /** Beginning of pg_control, the same since PostgreSQL 11 (pg_control.h). */
+    /** The offset of the timeline IDs in pg_control, unchanged since PostgreSQL 11 (pg_control.h). */
     private static final int TIMELINES = 48;
-    /** The checksum follows the content, whose length differs between releases. */
+    /**
+     * The lowest possible offset of the checksum. It follows the content, whose length differs between major versions.
+     */
     private static final int SHORTEST = 200;
 
     private static final int ALIGNMENT = 4;
@@ -39,7 +42,11 @@ final class NewIdentity {
         this.programs = programs;
     }
 
-    /** @return the system identifier, unsigned */
+    /**
+     * Assigns a new system identifier to the data directory, and resets its WAL.
+     *
+     * @return the new system identifier, unsigned
+     */
     long giveTo(ServerFiles files, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         long system = random();
         writer.write(files.control(), changed(Files.readAllBytes(files.control()), system));
@@ -53,7 +60,7 @@ final class NewIdentity {
         return system;
     }
 
-    /** Made as initdb does it: of the time, and of the process. */
+    /** Generates a system identifier as initdb does, from the current time and the process ID. */
     private static long random() {
         Instant now = Instant.now();
         return (now.getEpochSecond() << SECONDS)
@@ -62,9 +69,10 @@ final class NewIdentity {
     }
 
     /**
-     * Another system on its first timeline. pg_resetwal goes on from there.
+     * Returns a copy of the control file with the given system identifier and timeline 1, for pg_resetwal to continue
+     * from.
      *
-     * @throws OperationFailed if the file has no checksum where one can be, or was written by a machine of another byte order
+     * @throws OperationFailed if the file has no valid checksum, or was written by a machine with another byte order
      */
     static byte[] changed(byte[] control, long system) throws OperationFailed {
         ByteBuffer file = ByteBuffer.wrap(control.clone()).order(ByteOrder.nativeOrder());

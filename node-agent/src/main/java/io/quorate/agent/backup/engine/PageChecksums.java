@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Verifies the checksum of every page of a restored backup. {@code pg_dumpall} reads no indexes, and pgBackRest does not report every
- * damaged page: it skips pages with a recent LSN, and {@code checksum-page=n} turns its check off.
+ * Verifies the checksum of every page of a restored backup. Reading the tables does not cover the indexes, and
+ * pgBackRest does not report every damaged page: it skips pages with a recent LSN, and {@code checksum-page=n} turns
+ * its check off.
  */
 final class PageChecksums {
     private static final int MAX_FILES = 1_000;
@@ -40,7 +41,7 @@ final class PageChecksums {
         this.tool = tool;
     }
 
-    /** The checks that need the running server. */
+    /** Runs the checks that need the running server. */
     @FunctionalInterface
     interface Reading {
         String run() throws IOException, OperationFailed, InterruptedException;

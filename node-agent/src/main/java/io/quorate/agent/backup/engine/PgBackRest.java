@@ -34,23 +34,28 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Makes, keeps and restores backups. What pgBackRest's own file on this host says holds as well, such as the keys of a repository, but for what
- * is given here.
+ * Takes, expires and restores backups with pgBackRest. Its own configuration file on this host also applies, for
+ * example for the keys of a repository, except for the options that are passed here.
  */
 public final class PgBackRest {
-    /** For a restore beside living data: whatever pgBackRest's own file says, no link of the backup leads into those. */
+    /**
+     * The options for a restore next to live data. They ensure that no link of the backup points into that data,
+     * whatever pgBackRest's configuration file says.
+     */
     public static final List<String> OWN_PLACES_ONLY = List.of("--no-link-all", "--reset-link-map");
 
     static final String PROGRAM = "pgbackrest";
 
     private static final Duration QUESTION = Duration.ofMinutes(1);
-    /** Its exit code when it finds no server that it needs. */
+    /** The exit code of pgBackRest when it cannot find a server that it needs. */
     private static final int NO_SERVER = 56;
 
     /** The exit codes for a wrong checksum, and for a file that cannot be decompressed, parsed or decrypted. */
     private static final Set<Integer> CORRUPT_FILE = Set.of(26, 29, 95);
 
-    /** With several repositories, newer versions print one line for each. */
+    /**
+     * Matches the current value in the help output. With several repositories, newer versions print one line for each.
+     */
     private static final Pattern CURRENT_VALUE = Pattern.compile("(?m)^current:(?: |\\n +repo1: )(.+)$");
 
     private static final Pattern MANIFEST_REFERENCE = Pattern.compile("\"reference\":\"([^\"]+)\"");
@@ -65,12 +70,12 @@ public final class PgBackRest {
         this.plan = plan;
     }
 
-    /** What the repository has. */
+    /** Returns the contents of the repository. */
     public BackupInfo info(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         return info(List.of(), deadline);
     }
 
-    /** Places by OID. */
+    /** Returns the paths of a backup's tablespaces, by OID. */
     public Map<String, String> tablespaces(StoredBackup backup, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         return info(List.of("--set=" + backup.label()), deadline).tablespaces();
@@ -88,7 +93,7 @@ public final class PgBackRest {
         return query("info", all, answer -> BackupInfo.parse(Files.readString(answer)), deadline.atMost(QUESTION));
     }
 
-    /** Returns what the repository has, and throws {@link StanzaMissing} if the stanza does not exist. */
+    /** Returns the contents of the repository, and throws {@link StanzaMissing} if the stanza does not exist. */
     public BackupInfo infoOfExistingStanza(Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         BackupInfo info = info(deadline);
@@ -156,7 +161,8 @@ public final class PgBackRest {
 
     private <T> T query(String name, List<String> more, OutputReader<T> reader, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        // A program's output is kept for messages only, and this may be long. Each thread may ask.
+        // Write the output to a file, because it may be long and a program's captured output is kept only for messages.
+        // The name is unique, because any thread may run a query.
         Path answer = on.files().state().resolve(OUTPUT_PREFIX + UUID.randomUUID() + ".json");
         List<String> command = new ArrayList<>(
                 List.of("/bin/sh", "-c", "umask 077 && exec \"$@\" >\"$0\"", answer.toString(), PROGRAM));
@@ -225,7 +231,7 @@ public final class PgBackRest {
     /**
      * Makes an existing stanza accept WAL and backups of this node's database system.
      *
-     * @param earlier identifiers of the systems that the cluster had before, unsigned
+     * @param earlier the unsigned identifiers of the database systems that the cluster had before
      * @throws StanzaMissing if there is no stanza
      */
     public void makeReady(Set<Long> earlier, Deadline deadline)
@@ -238,27 +244,27 @@ public final class PgBackRest {
         if (!earlier.contains(last)) {
             throw new NotBegun(ofAnother(last));
         }
-        // The name of the command would mislead after a restore.
+        // The name stanza-upgrade would be misleading in a message after a restore.
         require("could not update the stanza", run("stanza-upgrade", server(deadline), phase -> {}, deadline));
     }
 
     String ofAnother(long system) {
-        return "the stanza " + plan.stanza() + " belongs to another database system, " + Long.toUnsignedString(system)
-                + ": choose another name with 'clusterctl backup setup --stanza NAME'";
+        return "stanza " + plan.stanza() + " belongs to another database system (system identifier " + Long.toUnsignedString(system) + "); choose another name with 'clusterctl backup setup --stanza NAME'";
     }
 
     /**
-     * Makes a backup and expires nothing, because only the result shows whether the backup is sound.
+     * Takes a backup and expires nothing, because only the result shows whether the backup is intact.
      *
-     * @param type full, diff or incr; pgBackRest makes a full one where there is none
-     * @return whether a standby was copied
+     * @param type full, diff or incr; pgBackRest takes a full backup if there is none yet
+     * @return true if the backup was taken from a standby
      */
     public boolean backUp(String type, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Optional<RepositoryHost> host = host(deadline);
         // A repository host finds the primary among the nodes in its own configuration file.
         List<String> more = new ArrayList<>(host.isPresent() ? List.of() : server(deadline));
-        // The fence: a restored copy has none, and pgBackRest could not write its own files there.
+        // Exclude the fence. A restored copy must not have it, because pgBackRest could not write its own signal files
+        // there.
         more.addAll(List.of("--type=" + type, "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal"));
         more.add("--annotation=" + BackupInfo.MAKER + "=" + on.settings().node());
         more.add("--no-expire-auto");
@@ -270,7 +276,7 @@ public final class PgBackRest {
                 require("backup", run);
                 return true;
             }
-            phases.accept("pgBackRest reaches no standby: the primary is copied");
+            phases.accept("pgBackRest could not reach a standby; backing up the primary instead");
             more.add("--no-backup-standby");
         }
         require("backup", run(host, "backup", more, phases, deadline));
@@ -278,7 +284,7 @@ public final class PgBackRest {
     }
 
     /**
-     * Applies the retention policy of the plan or of pgBackRest's configuration file, counting only sound backups.
+     * Applies the retention policy of the plan or of pgBackRest's configuration file, counting only intact backups.
      *
      * @param info the contents of the repository after the last backup
      */
@@ -362,12 +368,16 @@ public final class PgBackRest {
                 .findFirst();
     }
 
-    /** @param place an empty directory */
+    /**
+     * Restores a backup.
+     *
+     * @param place the target, which must be an empty directory
+     */
     void restore(StoredBackup backup, Path place, List<String> more, Consumer<String> phases, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> all =
                 new ArrayList<>(List.of("--pg1-path=" + place, "--archive-mode=off", "--set=" + backup.label()));
-        // Of its own file: they would leave databases empty.
+        // Ignore db-include and db-exclude from pgbackrest.conf; they would restore some databases empty.
         all.addAll(List.of("--reset-db-include", "--reset-db-exclude"));
         all.addAll(more);
         ProgramRun run = run("restore", all, phases, deadline);
@@ -398,7 +408,11 @@ public final class PgBackRest {
         return run(Optional.empty(), command, more, phases, deadline);
     }
 
-    /** @param host where to run the command; empty for this node */
+    /**
+     * Runs a pgBackRest command and reports its progress.
+     *
+     * @param host the repository host on which to run the command; empty for this node
+     */
     private ProgramRun run(
             Optional<RepositoryHost> host,
             String command,

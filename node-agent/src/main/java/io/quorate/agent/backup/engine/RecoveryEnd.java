@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * @param started the new timeline
  */
 record RecoveryEnd(WalPosition position, String reason, Timeline started) {
-    /** Reads it from a data directory whose server has just left recovery. */
+    /** Reads the end of recovery from a data directory whose server has just left recovery. */
     static RecoveryEnd of(ServerFiles files, long segmentBytes)
             throws IOException, OperationFailed, InterruptedException {
         HistoryFiles histories = new HistoryFiles(files.data());
@@ -94,7 +94,10 @@ record RecoveryEnd(WalPosition position, String reason, Timeline started) {
         return point.time().isPresent() ? reason.matches("before [0-9].*") : reason.equals("reached consistency");
     }
 
-    /** Removes the timelines that recovery has not reached from the new history file. Backups on them would pass for ancestors. */
+    /**
+     * Removes the timelines that recovery has not reached from the new history file. Backups on them would otherwise be
+     * mistaken for ancestors.
+     */
     void correctHistory(HistoryFiles histories) throws IOException {
         String entry = position.timeline().number() + "\t";
         String ancestors = histories

@@ -22,7 +22,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Chooses the database system, the timeline and the backup for a recovery target, and refuses a target that is ambiguous or out of reach. */
+/**
+ * Chooses the database system, the timeline and the backup for a recovery target, and rejects a target that is
+ * ambiguous or unreachable.
+ */
 final class RecoveryPlanner {
     private static final int LISTED_MATCHES = 10;
 
@@ -43,8 +46,10 @@ final class RecoveryPlanner {
     }
 
     /**
+     * Creates a planner for one recovery target.
+     *
      * @param systems all database systems that the cluster is known to have had
-     * @param running empty on a new host
+     * @param running the primary's database system and timeline; empty on a new host
      */
     RecoveryPlanner(
             RestorePoint point,
@@ -63,7 +68,11 @@ final class RecoveryPlanner {
         this.archive = archive;
     }
 
-    /** @throws NotBegun with the cause and the remedy */
+    /**
+     * Returns the recovery plan.
+     *
+     * @throws NotBegun with the cause and a hint, if the target cannot be restored
+     */
     RecoveryPlan plan(Consumer<String> phases) throws IOException, OperationFailed, InterruptedException {
         if (point.target() instanceof RecoveryTarget.BackupEnd end) {
             StoredBackup backup = labelled(end.label());
@@ -94,8 +103,8 @@ final class RecoveryPlanner {
         if (candidates.isEmpty()) {
             throw noBackup(
                     all.isEmpty()
-                            ? "the repository has none"
-                            : "all backups are of data that have been replaced since; --backup LABEL restores the latest state of those");
+                            ? "the repository has no backups"
+                            : "all backups are of data that has since been replaced; use --backup LABEL to restore the latest state of that data");
         }
         long system = candidates.get(0).system();
         try (SystemWal wal = archive.open(system)) {
@@ -119,11 +128,11 @@ final class RecoveryPlanner {
         if (earlier.isEmpty()) {
             throw noBackup(
                     all.isEmpty()
-                            ? "the repository has none"
+                            ? "the repository has no backups"
                             : "backup " + all.get(all.size() - 1).label() + " ended later, at "
                                     + all.get(all.size() - 1).end());
         }
-        // After an undo, the newest backup before the time can be of data that were no longer in use.
+        // After an undo, the newest backup before the target time can be of data that was no longer in use.
         List<NotBegun> refusals = new ArrayList<>();
         for (long system : earlier.stream().map(StoredBackup::system).distinct().toList()) {
             try {
@@ -157,7 +166,7 @@ final class RecoveryPlanner {
                 throw noBackup("backup " + earlier.get(0).label() + " contains commits from after that time");
             }
             StoredBackup backup = newestSound(usable);
-            // This comes first, so that a segment that it cannot read counts as a gap.
+            // Search for the resumption first, so that a segment that this search cannot read counts as a gap.
             Optional<WalRecord> resumption = choice.resumption(lineage, time);
             Optional<Lsn> gap = gapAfter(wal, lineage, backup);
             // The primary commits a transaction before it stops, so its own lineage always extends beyond the target.
@@ -176,7 +185,10 @@ final class RecoveryPlanner {
         }
     }
 
-    /** Refuses a time in a pause of the lineage, unless that pause was only a restart or a failover. */
+    /**
+     * Rejects a target time at which the lineage was not in use, unless the interruption was only a restart or a
+     * failover.
+     */
     private void requireContinuity(
             SystemWal wal, Lineage lineage, StoredBackup backup, WalRecord resumption, Instant time)
             throws IOException, OperationFailed, InterruptedException {
@@ -185,8 +197,7 @@ final class RecoveryPlanner {
             cause = "a restore started timeline " + lineage.timelineBefore(resumption.end()) + " at "
                     + resumption.time() + ", and the WAL that leads to it ends before the target";
         } else if (otherSystems(backup, time).anyMatch(other -> wasInUse(other, backup, resumption.time()))) {
-            cause = "the cluster was using other data until " + resumption.time()
-                    + ", and the data of that period have no backup that ends before the target";
+            cause = "the cluster was using other data until " + resumption.time() + ", and that data has no backup that ends before the target";
         } else {
             return;
         }
@@ -208,12 +219,15 @@ final class RecoveryPlanner {
                                 && other.end().isBefore(until));
     }
 
-    /** The upper half of a system identifier is the time of its creation. */
+    /** Returns the creation time of a database system, which is the upper half of its system identifier. */
     private static Instant created(long system) {
         return Instant.ofEpochSecond(system >>> Integer.SIZE);
     }
 
-    /** pgBackRest truncates the end of a backup to seconds. Within that second the WAL decides. */
+    /**
+     * Returns true if the backup ended before the given time. pgBackRest truncates the end time to seconds, so within
+     * that second the WAL decides.
+     */
     private static boolean endsBefore(SystemWal wal, Lineage lineage, StoredBackup backup, Instant time)
             throws IOException, OperationFailed, InterruptedException {
         if (!backup.end().plusSeconds(1).isAfter(time) || backup.walEnd().isEmpty()) {
@@ -224,13 +238,13 @@ final class RecoveryPlanner {
                 .orElse(true);
     }
 
-    /** A match, with the backups that lead to it, the newest first. */
+    /** A match, with the backups from which it can be reached, newest first. */
     private record Found(long system, Match match, List<StoredBackup> backups) {}
 
     private RecoveryPlan toRecord(List<StoredBackup> candidates, Consumer<String> phases)
             throws IOException, OperationFailed, InterruptedException {
         if (candidates.isEmpty()) {
-            throw noBackup("the repository has none");
+            throw noBackup("the repository has no backups");
         }
         phases.accept("searching the WAL for " + point);
         List<Found> all = new ArrayList<>();
@@ -275,7 +289,7 @@ final class RecoveryPlanner {
             List<Match> matches =
                     search.in(lineages, chosen.map(WalPosition::lsn).orElse(Lineage.START));
             if (!search.isComplete()) {
-                warnings.add("a part of the WAL archive is missing or invalid and could not be searched");
+                warnings.add("part of the WAL archive is missing or invalid and could not be searched");
             }
             warnings.addAll(wal.unreadable().values());
             return matches.stream()
@@ -335,7 +349,10 @@ final class RecoveryPlanner {
                 wal, running.filter(primary -> primary.system() == system).map(Running::timeline));
     }
 
-    /** Leaves out the backups of other database systems and of abandoned timelines. */
+    /**
+     * Returns the candidates that are ancestors of the lineage, excluding backups of other database systems and of
+     * abandoned timelines.
+     */
     private List<StoredBackup> ancestors(List<StoredBackup> candidates, long system, Lineage lineage) throws NotBegun {
         List<StoredBackup> ancestors = candidates.stream()
                 .filter(backup -> backup.system() == system)
@@ -354,7 +371,7 @@ final class RecoveryPlanner {
         return ancestors;
     }
 
-    /** A damaged backup is used only when the operator has named it. */
+    /** Returns the newest intact backup. A damaged backup is used only if the operator has named it. */
     private StoredBackup newestSound(List<StoredBackup> usable) throws NotBegun {
         if (point.backup().isPresent()) {
             return usable.get(0);
@@ -364,8 +381,7 @@ final class RecoveryPlanner {
                 .map(StoredBackup::label)
                 .toList();
         if (skipped.size() == usable.size()) {
-            throw noBackup("all backups that lead to it are damaged (" + String.join(", ", skipped) + "); --backup "
-                    + skipped.get(0) + " restores from the newest one together with its damage");
+            throw noBackup("all backups from which it can be reached are damaged (" + String.join(", ", skipped) + "); use --backup " + skipped.get(0) + " to restore from the newest one despite its damage");
         }
         skipped.forEach(label -> warnings.add("skipped backup " + label + ", which is damaged"));
         return usable.get(skipped.size());
@@ -389,13 +405,7 @@ final class RecoveryPlanner {
                 && point.time().stream()
                         .flatMap(time -> otherSystems(backup, time.toInstant()))
                         .anyMatch(other -> wasInUse(other, backup, Instant.MAX));
-        return new NotBegun(point + " cannot be restored: " + cause
-                + (isReplaced ? "; the data that replaced these have no backup that ends before that time" : "")
-                + lastReachable(wal, lineage, backup, gap.orElse(Lineage.END))
-                + (gap.isEmpty() || skipped.isEmpty()
-                        ? ""
-                        : "; the later backup " + skipped.get(0) + " is damaged: --backup " + skipped.get(0)
-                                + " restores from it together with its damage"));
+        return new NotBegun(point + " cannot be restored: " + cause + (isReplaced ? "; the data that replaced this data has no backup that ends before that time" : "") + lastReachable(wal, lineage, backup, gap.orElse(Lineage.END)) + (gap.isEmpty() || skipped.isEmpty() ? "" : "; the later backup " + skipped.get(0) + " is damaged: use --backup " + skipped.get(0) + " to restore from it despite its damage"));
     }
 
     private static String gapCause(SystemWal wal, String segment, String last) {
@@ -408,8 +418,7 @@ final class RecoveryPlanner {
             throws IOException, OperationFailed, InterruptedException {
         Lsn from = backup.walEnd().map(WalPosition::lsn).orElse(Lineage.START);
         return wal.last(lineage, from, until, WalRecord::isCommit)
-                .map(commit -> "; the last commit that can be restored is of " + commit.time() + " (--to lsn:"
-                        + commit.end() + " --timeline " + lineage.timeline() + " --backup " + backup.label() + ")")
+                .map(commit -> "; the last commit that can be restored is at " + commit.time() + " (--to lsn:" + commit.end() + " --timeline " + lineage.timeline() + " --backup " + backup.label() + ")")
                 .orElse("; no commit after the backup can be restored (--to " + backup.label() + ")");
     }
 
@@ -419,8 +428,7 @@ final class RecoveryPlanner {
 
     private RecoveryPlan planned(StoredBackup backup, Optional<Lineage> lineage, Optional<RecoveryPlan.Stop> stop) {
         if (backup.isDamaged()) {
-            warnings.add("backup " + backup.label() + " is damaged: the restored data can contain invalid pages,"
-                    + " and standbys may fail to clone them");
+            warnings.add("backup " + backup.label() + " is damaged: the restored data may contain invalid pages," + " and standbys may fail to clone it");
         }
         return new RecoveryPlan(backup, lineage, stop, warnings);
     }

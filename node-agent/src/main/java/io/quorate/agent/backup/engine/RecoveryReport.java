@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Determines what restored data contain and what they lack. Clients wait meanwhile, so the amount of WAL that it reads is limited. */
+/**
+ * Determines what restored data contains and what it lacks. Clients are waiting during this time, so the amount of WAL
+ * that is read is limited.
+ */
 final class RecoveryReport {
     private static final long MOST_WAL_BYTES = 256L << 20;
 
@@ -33,9 +36,9 @@ final class RecoveryReport {
      * Counts the commits that follow the recovery point in the replaced data of the same database system.
      *
      * @param estimate the loss as it is known without reading WAL
-     * @param isStartExact the estimate starts at the target time
+     * @param isStartExact true if the estimate starts at the target time
      * @param shutdown the last record of the replaced data
-     * @return empty if there are none
+     * @return empty if no commit was lost
      */
     static Optional<Loss> loss(
             SystemWal wal, Lineage replaced, WalPosition recovered, Lsn shutdown, Loss estimate, boolean isStartExact)

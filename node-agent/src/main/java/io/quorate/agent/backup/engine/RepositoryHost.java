@@ -7,12 +7,13 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * A pgBackRest repository host ({@code repo1-host}). The commands {@code backup} and {@code expire} run only there. Over SSH the agent
- * starts them with the same connection options as pgBackRest. pgBackRest's TLS server accepts no commands.
+ * A pgBackRest repository host ({@code repo1-host}). The commands {@code backup} and {@code expire} run only there.
+ * Over SSH the agent starts them with the same connection options as pgBackRest. pgBackRest's TLS server accepts no
+ * commands.
  *
  * @param ssh the command that connects to the host; empty for TLS
- * @param program pgBackRest on the host, as shell text
- * @param options select the configuration files on the host
+ * @param program the pgBackRest command on the host, as shell text
+ * @param options the options that select the configuration files on the host
  */
 record RepositoryHost(String name, List<String> ssh, String program, List<String> options) {
     RepositoryHost {
@@ -23,11 +24,11 @@ record RepositoryHost(String name, List<String> ssh, String program, List<String
     /** Reads the options of pgBackRest on this node. */
     @FunctionalInterface
     interface Configuration {
-        /** Returns an empty value for an option that has its default. */
+        /** Returns the value of an option, or empty if it has its default. */
         Optional<String> option(String name) throws IOException, InterruptedException;
     }
 
-    /** Returns an empty value if this node accesses the repository directly. */
+    /** Returns the configured repository host, or empty if this node accesses the repository directly. */
     static Optional<RepositoryHost> of(Configuration configuration) throws IOException, InterruptedException {
         Optional<String> name = configuration.option("repo-host");
         if (name.isEmpty()) {
@@ -62,7 +63,10 @@ record RepositoryHost(String name, List<String> ssh, String program, List<String
         return all;
     }
 
-    /** Quotes only where necessary, because the forced command that pgBackRest recommends for {@code authorized_keys} does not remove quotes. */
+    /**
+     * Quotes an argument only if necessary, because the forced command that pgBackRest recommends for
+     * {@code authorized_keys} does not remove quotes.
+     */
     private static String quoted(String argument) {
         return argument.matches("[A-Za-z0-9_./=:@-]+") ? argument : "'" + argument.replace("'", "'\\''") + "'";
     }

@@ -24,22 +24,29 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Checks on the primary that the backups are complete and that the archive leads from them to the current WAL. It only lists files. */
+/**
+ * Checks on the primary that the backups are complete and that the archive is continuous from them to the current WAL.
+ * It only lists files.
+ */
 public final class RepositoryInspection {
     private static final int MAX_ATTEMPTS = 3;
     private static final int MAX_GAPS = 100;
     private static final int MAX_FILES_NAMED = 10;
-    /** Limits the rate of new backups when each of them loses its own WAL. */
+    /** The minimum interval between new backups when each of them loses its own WAL. */
     private static final Duration RETRY_AFTER_LOST_WAL = Duration.ofHours(1);
 
     private final ServerContext on;
     private final PgBackRest tool;
     private final StanzaRecord stanza;
 
-    /** @param info with all damage that the inspection has found */
+    /**
+     * The result of an inspection.
+     *
+     * @param info the contents of the repository, with all damage that the inspection has found
+     */
     public record Result(BackupInfo info, RepositoryHealth health) {}
 
-    /** Decides whether the primary's present state can be restored from a backup, for reasons other than missing files. */
+    /** Checks whether the primary's current state can be restored from a backup, apart from missing files. */
     @FunctionalInterface
     public interface Coverage {
         boolean leadsToPresent(StoredBackup newest) throws IOException, OperationFailed, InterruptedException;
@@ -90,8 +97,8 @@ public final class RepositoryInspection {
     }
 
     /**
-     * Returns how far PostgreSQL counts WAL as archived. After a failover the stored position stays on the former timeline until the new
-     * primary has archived the inherited files, so those are not reported as missing.
+     * Returns how far PostgreSQL counts WAL as archived. After a failover the stored position stays on the previous
+     * timeline until the new primary has archived the inherited files, so those are not reported as missing.
      */
     private Horizon horizon(TimelineHistory history, ArchivedWal numbering) throws IOException {
         Optional<WalPosition> mark = ArchivedPosition.read(on).filter(known -> history.includes(known.timeline()));
@@ -101,7 +108,7 @@ public final class RepositoryInspection {
         Timeline timeline = mark.get().timeline();
         WalSegments local = new WalSegments(on.files().wal());
         long end = numbering.number(mark.get().lsn());
-        // The stored position is some seconds old.
+        // The stored position is a few seconds old, so advance it past the segments archived since.
         while (timeline.equals(history.timeline()) && local.isArchived(numbering.name(history, end))) {
             end++;
         }
@@ -140,7 +147,8 @@ public final class RepositoryInspection {
         Optional<String> needed = Optional.empty();
         Optional<String> damage = Optional.empty();
         if (newest.isPresent()) {
-            // One backup answers a loss, even if its label sorts before the lost one, as it can in another time zone.
+            // One new backup makes up for a lost one, even if its label sorts before the lost one, as it can in another
+            // time zone.
             Instant newestStart = newest.get().start();
             boolean isLossOpen = isOutdated
                     && stanza.lostBackup()
@@ -160,7 +168,10 @@ public final class RepositoryInspection {
                 isArchiveModeOff);
     }
 
-    /** Damaged pages never make a backup due: the next backup would copy them again. */
+    /**
+     * Returns the type of backup that is needed now, if any. Damaged pages never make a backup due, because the next
+     * backup would copy them again.
+     */
     private static Optional<String> neededBackup(
             BackupInfo info, StoredBackup newest, boolean isInterrupted, Coverage coverage, Instant now)
             throws IOException, OperationFailed, InterruptedException {

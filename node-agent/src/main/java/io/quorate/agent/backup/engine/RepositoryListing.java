@@ -15,11 +15,20 @@ final class RepositoryListing {
     /** Receives the regular files of a listing. */
     @FunctionalInterface
     interface Visitor {
-        /** @param path relative to the directory that was listed */
+        /**
+         * Receives one file.
+         *
+         * @param path the path relative to the directory that was listed
+         */
         void file(String path, long bytes, Instant modified);
     }
 
-    /** @throws IOException if the listing is malformed or truncated; pgBackRest exits with 0 when it cannot write its output */
+    /**
+     * Parses a listing, and passes each regular file to the visitor.
+     *
+     * @throws IOException if the listing is malformed or truncated; pgBackRest exits with 0 when it cannot write its
+     *     output
+     */
     static void read(InputStream json, Visitor visitor) throws IOException {
         ObjectMapper mapper = new ObjectMapper();
         try (JsonParser parser = mapper.createParser(json)) {

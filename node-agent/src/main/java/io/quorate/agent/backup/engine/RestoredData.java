@@ -38,7 +38,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Restores a backup into a directory beside the present data, recovers it to the target, and checks that the target was reached. */
+/**
+ * Restores a backup into a directory next to the current data, recovers it to the target, and checks that the target
+ * was reached.
+ */
 public final class RestoredData {
     private static final DateTimeFormatter FOR_POSTGRES = DateTimeFormatter.ofPattern(
                     "yyyy-MM-dd HH:mm:ss.SSSSSS'+00'", Locale.ROOT)
@@ -52,7 +55,11 @@ public final class RestoredData {
     private final PgBackRest tool;
     private final ScratchServer server;
 
-    /** @param place must not be there yet */
+    /**
+     * Creates a restore into the given directory.
+     *
+     * @param place the target directory, which must not exist yet
+     */
     public RestoredData(ServerContext on, RestorePoint point, Path place) {
         this.on = on;
         this.point = point;
@@ -67,14 +74,18 @@ public final class RestoredData {
         Optional<ServerFiles> of(long system) throws IOException;
     }
 
-    /** @param system the identifier of the new database system, unsigned */
+    /**
+     * The result of a recovery into a new database system.
+     *
+     * @param system the identifier of the new database system, unsigned
+     */
     public record Recovered(long system, RecoveryResult result) {}
 
     /**
      * Chooses the backup and the timeline.
      *
-     * @param retained the database systems whose data this host has kept
-     * @throws NotBegun if the target is in the future, ambiguous or out of reach
+     * @param retained the database systems whose data this host has retained
+     * @throws NotBegun if the target is in the future, ambiguous or unreachable
      */
     public RecoveryPlan plan(LocalData local, List<Long> retained, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
@@ -84,8 +95,7 @@ public final class RestoredData {
         }
         Instant now = Instant.now();
         if (point.time().filter(time -> time.toInstant().isAfter(now)).isPresent()) {
-            throw new NotBegun(point + " lies ahead, it is " + now.truncatedTo(ChronoUnit.SECONDS)
-                    + " here: name an earlier time, or latest");
+            throw new NotBegun(point + " is in the future (the time on this node is " + now.truncatedTo(ChronoUnit.SECONDS) + "); specify an earlier time, or latest");
         }
         BackupInfo info = tool.infoWithFileCheck(deadline);
         Optional<Long> present = DataDirectoryLook.systemIdentifier(on.files());
@@ -118,9 +128,9 @@ public final class RestoredData {
     }
 
     /**
-     * Copies the backup, while the cluster serves.
+     * Copies the backup while the cluster is still serving clients.
      *
-     * @param places options of pgBackRest for what lies elsewhere
+     * @param places the pgBackRest options that map the tablespaces
      */
     public void fetch(StoredBackup source, List<String> places, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
@@ -132,7 +142,9 @@ public final class RestoredData {
         tool.restore(source, files.data(), more, phases, deadline);
     }
 
-    /** Replays WAL from the archive up to the target and shuts the server down. The data keep their system identifier. */
+    /**
+     * Replays WAL from the archive up to the target and shuts the server down. The data keeps its system identifier.
+     */
     public RecoveryResult recover(RecoveryPlan plan, boolean isBesideTablespaces, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         try (SystemWal wal = wal(tool.info(deadline), plan.backup().system(), Optional.empty(), deadline)) {
@@ -167,11 +179,12 @@ public final class RestoredData {
     }
 
     /**
-     * Replays WAL up to the target, and makes the result a database system of its own.
+     * Replays WAL up to the target, and makes the result a new database system.
      *
-     * @param origin the data that the backup is of, shut down cleanly; empty if they are gone. They have the WAL that the archive lacks
-     * @param replaced the data that were in use until now, shut down cleanly
-     * @param isBesideTablespaces of other data on this host
+     * @param origin the data from which the backup was taken, shut down cleanly; empty if it no longer exists. It has
+     *     the WAL that the archive lacks
+     * @param replaced the data that was in use until now, shut down cleanly
+     * @param isBesideTablespaces true if other data on this host has tablespaces
      */
     public Recovered recoverAsNew(
             RecoveryPlan plan,
@@ -219,9 +232,9 @@ public final class RestoredData {
                                     point.time().isPresent());
             RecoveryResult result = result(plan, end, lastCommit, loss);
             long system = new NewIdentity(on.writer(), server.programs(deadline)).giveTo(files, deadline);
-            // pg_resetwal notes a wal_level with which no start behind the fence is possible. A server that runs notes
-            // its own.
-            server.serve(supply, "the restored data do not start", deadline);
+            // pg_resetwal records a wal_level with which no start behind the fence is possible. Running the server once
+            // records its own value.
+            server.serve(supply, "could not start a server on the restored data", deadline);
             shutDown(deadline);
             return new Recovered(system, result);
         } finally {
@@ -234,7 +247,11 @@ public final class RestoredData {
         return point.isLatest() ? wal.lastSegment(lineage.orElseThrow()) : Optional.empty();
     }
 
-    /** @param shutdown the last record that was ever written on the lineage, if that is known */
+    /**
+     * Replays WAL up to the target, checks the result, and shuts the server down.
+     *
+     * @param shutdown the last record that was ever written on the lineage, if that is known
+     */
     private RecoveryEnd replay(
             RecoveryPlan plan,
             Optional<Lineage> lineage,
@@ -253,9 +270,7 @@ public final class RestoredData {
         Lsn reached = end.position().lsn();
         if (point.isLatest()
                 && !shutdown.map(last -> reached.isAfter(last.lsn())).orElseGet(server::hasReplayedAll)) {
-            throw new OperationFailed("the archive has a gap: the WAL goes up to "
-                    + supply.last().orElse("nowhere") + ", and the recovery ended at LSN " + reached
-                    + "; --to lsn:" + reached + " restores what precedes it");
+            throw new OperationFailed("the archive has a gap: its last segment is " + supply.last().orElse("unknown") + ", but recovery ended at LSN " + reached + "; use --to lsn:" + reached + " to restore everything before the gap");
         }
         if (point.time().isPresent() || plan.stop().isPresent()) {
             requireWholeDatabases(lastCommit(wal, lineage, end), deadline);
@@ -314,26 +329,24 @@ public final class RestoredData {
         return new RecoveryResult(end.position(), lastCommit, loss, warnings);
     }
 
-    /** A DROP DATABASE that is under way at the recovery point has done its work by then; one from before the backup was aborted. */
+    /**
+     * Fails if a DROP DATABASE is in progress at the recovery point, because it has already removed the database's
+     * files. One that began before the backup was aborted, and is ignored.
+     */
     private void requireWholeDatabases(Optional<Instant> lastCommit, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         String dropped = server.ask(
                         HALF_DROPPED + " AND age(xmax) <= age('" + server.firstTransaction() + "'::xid)", deadline)
-                .orElseThrow(() -> new OperationFailed("the databases of the restored data cannot be listed"));
+                .orElseThrow(() -> new OperationFailed("could not list the databases in the restored data"));
         if (!dropped.isEmpty()) {
-            throw new OperationFailed("the next commit after the target drops the database " + dropped
-                    + ", and PostgreSQL cannot stop between the two: "
-                    + lastCommit
-                            .map(time -> "--to '" + time
-                                    + "' stops before the last commit until then, and leaves that one out")
-                            .orElse("name the backup's label with --to, nothing was committed since"));
+            throw new OperationFailed("the next commit after the target drops database " + dropped + ", and PostgreSQL cannot stop between the removal of its files and that commit: " + lastCommit.map(time -> "--to '" + time + "' stops just before the preceding commit, which is then lost too").orElse("pass the backup's label to --to, because nothing was committed since"));
         }
     }
 
     private void shutDown(Deadline deadline) throws OperationFailed, InterruptedException {
         server.stop(deadline);
         if (!server.programs(deadline).controlData(files.data(), deadline).isShutDownAsPrimary()) {
-            throw new OperationFailed("the restored data were not shut down in order");
+            throw new OperationFailed("the server on the restored data was not shut down cleanly");
         }
     }
 }

@@ -6,16 +6,16 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A retention policy for full backups, with the meaning of {@code repo1-retention-full}. Pure.
+ * A retention policy for full backups, with the meaning of {@code repo1-retention-full}.
  *
  * @param amount a number of full backups, or of days
  */
 record Retention(int amount, boolean isInDays) {
     /**
-     * Returns how many full backups pgBackRest must keep so that the sound ones alone satisfy the policy. pgBackRest counts damaged backups
-     * like any other.
+     * Returns how many full backups pgBackRest must keep so that the intact ones alone satisfy the policy. pgBackRest
+     * counts damaged backups like any other.
      *
-     * @param backups oldest first
+     * @param backups the backups, oldest first
      */
     int fullBackupsToKeep(List<StoredBackup> backups, Instant now) {
         List<StoredBackup> full = backups.stream().filter(StoredBackup::isFull).toList();

@@ -35,11 +35,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A server on restored data, for as long as they are looked at. Only PostgreSQL's own user reaches its socket. It has no archive, and nothing runs in
- * it by itself: no subscriptions, no jobs of libraries.
+ * A temporary server on restored data, which runs while the data is recovered and checked. Only the PostgreSQL user can
+ * access its socket. It does not archive WAL, and runs no background work such as subscriptions or jobs of preloaded
+ * libraries.
  */
 final class ScratchServer {
-    /** Recovery needs as much of each as the server had that wrote the WAL. */
+    /**
+     * Maps parameters to their pg_controldata labels. Recovery needs each to be at least as high as on the server that
+     * wrote the WAL.
+     */
     private static final Map<String, String> OF_CONTROL = Map.of(
             "max_connections", "max_connections setting",
             "max_worker_processes", "max_worker_processes setting",
@@ -48,17 +52,18 @@ final class ScratchServer {
             "max_locks_per_transaction", "max_locks_per_xact setting");
 
     /**
-     * Recovery fails unless every replication origin fits, and each subscription has one. pg_control does not record that limit. It is
-     * max_replication_slots, and a parameter of its own from {@link #LIMITS_ORIGINS} on.
+     * The limit on replication origins. Recovery fails unless every origin fits, and each subscription has one.
+     * pg_control does not record that limit. It is set by max_replication_slots, and by a separate parameter from
+     * version {@link #LIMITS_ORIGINS} on.
      */
     private static final String MOST_ORIGINS = "4096";
 
     private static final int LIMITS_ORIGINS = 18;
 
-    /** From this release on. */
+    /** The first major version that prefetches WAL during recovery. */
     private static final int READS_AHEAD = 15;
 
-    /** For {@code pg_ctl -t}: a year. The deadline of the operation limits the wait instead. */
+    /** The timeout for {@code pg_ctl -t}, one year. The deadline of the operation limits the wait instead. */
     private static final String NO_TIMEOUT = "31536000";
 
     private static final String SCRIPT_OUTPUT = "script.out";
@@ -67,7 +72,7 @@ final class ScratchServer {
     private static final Duration TO_END = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** One of each may run at the same time. */
+    /** The purpose of a temporary server. One server for each purpose may run at the same time. */
     enum Use {
         RESTORE(50433),
         PROOF(50434);
@@ -85,9 +90,9 @@ final class ScratchServer {
     private final Path work;
     private final ServerProcesses processes;
     private final ProcessWork serverWork;
-    /** As the backup has it: pg_resetwal forgets some of it. */
+    /** The control data as the backup had it, because pg_resetwal resets some of it. */
     private Optional<ControlData> first = Optional.empty();
-    /** Raw lines of the file that ALTER SYSTEM writes. */
+    /** The raw lines of postgresql.auto.conf that were removed while the server runs. */
     private Optional<String> laidAside = Optional.empty();
 
     private String maintenanceDatabase = UpstreamConfig.DATABASE;
@@ -101,18 +106,22 @@ final class ScratchServer {
         this.serverWork = new ProcessWork(processes::all);
     }
 
-    /** Those of the release that the restored data have: the present data may have another, or be out of their place. */
+    /**
+     * Returns the programs of the restored data's major version. The current data may have another version, or may have
+     * been moved.
+     */
     PostgresPrograms programs(Deadline deadline) throws OperationFailed, InterruptedException {
         int release = DataDirectoryLook.majorVersion(data)
-                .orElseThrow(() -> new OperationFailed("the restored data in " + data + " have no PG_VERSION"));
+                .orElseThrow(() -> new OperationFailed("the restored data in " + data + " has no PG_VERSION"));
         return on.programs().ofRelease(release, deadline);
     }
 
     /**
-     * Returns when it has replayed its WAL, and lets sessions begin. It has left recovery then: one that is held there keeps the locks of what was
-     * under way, and may never let a session begin.
+     * Starts the server, and returns when it has replayed its WAL and accepts connections. It has left recovery by
+     * then, because a server that stays in recovery keeps the locks of open transactions, and may never accept a
+     * session.
      *
-     * @param failure begins the message when it does not get there
+     * @param failure the start of the error message if the server does not get that far
      */
     void serve(WalSupply supply, String failure, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
@@ -125,7 +134,10 @@ final class ScratchServer {
         await(failure, deadline.atMost(TO_OPEN), () -> findMaintenanceDatabase(deadline));
     }
 
-    /** Tries the same databases as the agent's own sessions: postgres may have been dropped or may refuse connections. */
+    /**
+     * Finds a database that accepts connections. It tries the same databases as the agent's own sessions, because
+     * postgres may have been dropped or may refuse connections.
+     */
     private boolean findMaintenanceDatabase(Deadline deadline) throws OperationFailed, InterruptedException {
         for (String database : List.of(UpstreamConfig.DATABASE, on.settings().applicationDatabase(), "template1")) {
             if (client("psql", List.of("-Xqc", "", "--dbname=" + database), line -> {}, deadline)
@@ -137,7 +149,7 @@ final class ScratchServer {
         return false;
     }
 
-    /** Returns a database that accepts connections, after {@link #serve}. */
+    /** Returns a database that accepts connections. Valid after {@link #serve}. */
     String maintenanceDatabase() {
         return maintenanceDatabase;
     }
@@ -157,7 +169,7 @@ final class ScratchServer {
                 List.of("start", "-D", data.toString(), "-w", "-t", NO_TIMEOUT, "-l", log().toString(), "-o", options),
                 whileWorking(deadline));
         if (run.isTimedOut() || Files.notExists(log())) {
-            throw new OperationFailed("the restored data do not start: pg_ctl " + run.summary());
+            throw new OperationFailed("could not start a server on the restored data: pg_ctl " + run.summary());
         }
     }
 
@@ -175,7 +187,7 @@ final class ScratchServer {
         settings.put("hot_standby", "off");
         settings.put("archive_mode", "off");
         if (use == Use.RESTORE && DataDirectoryLook.majorVersion(data).orElse(0) >= READS_AHEAD) {
-            // It would ask for a segment behind its target, and that may be refused.
+            // Prefetching would request a segment beyond the target, and that request may be refused.
             settings.put("recovery_prefetch", "off");
         }
         settings.put("autovacuum", "off");
@@ -184,7 +196,7 @@ final class ScratchServer {
         settings.put(hasOwnLimit ? "max_active_replication_origins" : "max_replication_slots", MOST_ORIGINS);
         settings.put("log_timezone", "UTC");
         settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
-        // They may have been raised since the backup.
+        // The parameters may have been raised since the backup, so the current data's values count too.
         Optional<Path> living = Stream.concat(Stream.of(on.files().data()), Staging.displaced(on.files()).stream())
                 .filter(place -> DataDirectoryLook.majorVersion(place).equals(DataDirectoryLook.majorVersion(data)))
                 .findFirst();
@@ -198,7 +210,10 @@ final class ScratchServer {
         return text.toString();
     }
 
-    /** What ALTER SYSTEM said in those days would win over everything here. It comes back when the server has ended. */
+    /**
+     * Removes everything but the recovery target from postgresql.auto.conf, because the backup's ALTER SYSTEM settings
+     * would override this configuration. They are restored when the server has stopped.
+     */
     private void keepOnlyRecovery() throws IOException {
         Path file = data.resolve(ServerFiles.AUTO_CONFIG);
         StringBuilder target = new StringBuilder();
@@ -220,23 +235,26 @@ final class ScratchServer {
     private void await(String failure, Deadline deadline, Deadline.Condition condition)
             throws IOException, OperationFailed, InterruptedException {
         deadline.await(
-                "for the restored data", POLL, () -> processes.postmaster().isEmpty() || condition.holds());
+                "for the server on the restored data", POLL, () -> processes.postmaster().isEmpty() || condition.holds());
         if (processes.postmaster().isEmpty()) {
             throw new OperationFailed(failure + ": " + complaint());
         }
     }
 
-    /** The server is not a descendant of the programs that wait for it, so its work is measured separately. */
+    /**
+     * Returns a deadline that is extended while the server works. The server is not a descendant of the programs that
+     * wait for it, so its work is measured separately.
+     */
     private Deadline whileWorking(Deadline deadline) {
         return deadline.extendedBy(serverWork);
     }
 
-    /** The last segment that its supply names has been replayed to its end. */
+    /** Returns true if the last segment of the WAL supply has been replayed completely. */
     boolean hasReplayedAll() {
         return WalSupply.isReplayed(work);
     }
 
-    /** The number that the first transaction after the backup's beginning has got. */
+    /** Returns the ID of the first transaction after the start of the backup. */
     String firstTransaction() {
         String next = first.orElseThrow().fields().getOrDefault("Latest checkpoint's NextXID", "");
         return next.substring(next.indexOf(':') + 1);
@@ -247,18 +265,18 @@ final class ScratchServer {
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        return lastInLog(Pattern.compile("(?:FATAL|PANIC): +(.*)")).orElse("its log does not say why")
+        return lastInLog(Pattern.compile("(?:FATAL|PANIC): +(.*)")).orElse("the server log shows no cause")
                 + lastSegment()
-                        .map(name -> "; the last segment that it got is " + name)
+                        .map(name -> "; the last restored segment is " + name)
                         .orElse("");
     }
 
-    /** That came from the archive. */
+    /** Returns the last segment that was restored from the archive. */
     Optional<String> lastSegment() throws IOException {
         return lastInLog(Pattern.compile("restored log file \"(" + WalSegments.NAME + ")\""));
     }
 
-    /** The first group of the last match. */
+    /** Returns the first group of the last match in the server log. */
     Optional<String> lastInLog(Pattern wanted) throws IOException {
         try (Stream<String> lines = Files.lines(log(), StandardCharsets.ISO_8859_1)) {
             return lines.map(wanted::matcher)
@@ -272,7 +290,7 @@ final class ScratchServer {
         return work.resolve("postgresql.log");
     }
 
-    /** One of PostgreSQL's programs for clients, as its superuser. */
+    /** Runs a PostgreSQL client program against this server, as the superuser. */
     ProgramRun client(String program, List<String> arguments, Consumer<String> reader, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(List.of(
@@ -283,7 +301,7 @@ final class ScratchServer {
         return programs(deadline).run(program, all, whileWorking(deadline), reader);
     }
 
-    /** Returns the result of a query, or nothing if it fails. */
+    /** Returns the result of a query, or empty if it fails. */
     Optional<String> ask(String query, Deadline deadline) throws OperationFailed, InterruptedException {
         try {
             return script(maintenanceDatabase, query, line -> {}, deadline).isSuccess()
@@ -315,7 +333,7 @@ final class ScratchServer {
         return RawText.readable(Files.readAllBytes(work.resolve(SCRIPT_OUTPUT))).strip();
     }
 
-    /** In order. */
+    /** Stops the server cleanly. */
     void stop(Deadline deadline) throws OperationFailed, InterruptedException {
         String unused = programs(deadline)
                 .output(
@@ -324,7 +342,10 @@ final class ScratchServer {
                         whileWorking(deadline));
     }
 
-    /** Ends it at once, also one that an earlier agent has started. The data are as if another server had used them. */
+    /**
+     * Stops the server immediately, including one that an earlier agent started. It also restores postgresql.auto.conf
+     * and removes the traces of this server's start from the data.
+     */
     void end() throws IOException, InterruptedException {
         try {
             if (processes.postmaster().isPresent()) {
@@ -340,13 +361,13 @@ final class ScratchServer {
         removeWork();
     }
 
-    /** Unlike a kill it leaves no shared memory behind. */
+    /** Requests an immediate shutdown, which unlike a kill leaves no shared memory behind. */
     private void stopAtOnce(Deadline deadline) throws IOException, InterruptedException {
         try {
             ProgramRun unused = programs(deadline)
                     .run("pg_ctl", List.of("stop", "-D", data.toString(), "-m", "immediate", "-w"), deadline);
         } catch (OperationFailed e) {
-            throw new IOException("the server on " + data + " cannot be stopped: " + e.getMessage(), e);
+            throw new IOException("could not stop the server on " + data + ": " + e.getMessage(), e);
         }
     }
 

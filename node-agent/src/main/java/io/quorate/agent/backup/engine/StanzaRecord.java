@@ -15,15 +15,18 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What this node remembers about one stanza, in its state directory.
+ * Stores what this node knows about one stanza, in its state directory.
  *
- * <p>An empty mount point looks like a new repository, so the repository cannot show whether a stanza may be created. A node needs a
- * permission, which it receives when it checks a change of the cluster-wide parameters that introduces the stanza. A node without any
- * record (upgraded, rebuilt or restored) therefore never creates one. The record is not part of the parameters, because released agents
- * stop making backups when they find an unknown one.
+ * <p>An empty mount point looks like a new repository, so the repository cannot show whether a stanza may be created. A
+ * node needs a permission, which it receives when it validates a change of the cluster-wide parameters that introduces
+ * the stanza. A node without any record (upgraded, rebuilt or restored) therefore never creates one. The record is not
+ * part of the parameters, because released agents stop taking backups when they find an unknown parameter.
  */
 public final class StanzaRecord {
-    /** The primary creates the stanza within seconds. The limit protects a node that went down before it heard of that. */
+    /**
+     * How long the permission to create the stanza lasts. The primary creates it within seconds; the limit protects a
+     * node that went down before it learned of that.
+     */
     private static final Duration PERMISSION_LIFETIME = Duration.ofHours(1);
 
     private static final String PERMITTED = "permitted";
@@ -53,7 +56,7 @@ public final class StanzaRecord {
                                 entry -> Duration.between(entry.at(), now).abs().compareTo(PERMISSION_LIFETIME) < 0);
     }
 
-    /** Records that this node or another one has seen the stanza, and the newest sound backup in it. */
+    /** Records that this node or another one has seen the stanza, and the newest intact backup in it. */
     public void noteExisting(Optional<String> newestBackup, Instant now) throws IOException {
         if (read(EXISTS).isEmpty()) {
             write(EXISTS, List.of(new Detected<>(EXISTS, now)));
@@ -69,7 +72,7 @@ public final class StanzaRecord {
         return newest.compareTo(label(ABANDONED)) > 0 ? Optional.of(newest) : Optional.empty();
     }
 
-    /** Records that an operator has given up the backups of a lost repository. */
+    /** Records that an operator has abandoned the backups of a lost repository. */
     public void abandonBackups() throws IOException {
         write(ABANDONED, read(NEWEST));
         forgetLostBackup();
@@ -106,7 +109,10 @@ public final class StanzaRecord {
         return read(name).stream().findFirst().map(Detected::fault).orElse("");
     }
 
-    /** Each line has a time and a text. Other lines are ignored, so a damaged file never grants the permission. */
+    /**
+     * Reads the entries of one file, each a line with a time and a text. Other lines are ignored, so a damaged file
+     * never grants the permission.
+     */
     private List<Detected<String>> read(String name) throws IOException {
         return StateFile.skipDamagedLines(directory.resolve(name), ISO_8859_1, StanzaRecord::parse);
     }
@@ -119,7 +125,7 @@ public final class StanzaRecord {
     }
 
     private void write(String name, List<Detected<String>> entries) throws IOException {
-        // Several threads write these files, each through an instance of its own.
+        // Several threads write these files, each through its own instance.
         synchronized (StanzaRecord.class) {
             if (!read(name).equals(entries)) {
                 on.writer().makeDirectory(on.files().state().resolve("stanzas"));

@@ -27,11 +27,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers questions about the timelines and records in the WAL of one database system. It reads only the segments that a question needs.
- * A segment that turns out to be unreadable counts as missing from then on, so that it does not prevent a restore to an earlier target.
+ * Searches the timelines and records in the WAL of one database system, reading only the segments that each search
+ * needs. A segment that turns out to be unreadable counts as missing from then on, so that it does not prevent a
+ * restore to an earlier target.
  */
 final class SystemWal implements AutoCloseable {
-    /** More failures than this indicate a fault of the repository, not of single files. */
+    /**
+     * The maximum number of unreadable segments. More failures indicate a fault of the repository, not of single files.
+     */
     private static final int MAX_UNREADABLE = 10;
 
     private final ArchivedFiles files;
@@ -67,7 +70,10 @@ final class SystemWal implements AutoCloseable {
         return Files.readString(files.get(TimelineHistory.fileName(timeline)), StandardCharsets.ISO_8859_1);
     }
 
-    /** A timeline without a history file, or with a placeholder, has no known ancestors. */
+    /**
+     * Returns the lineage of a timeline. A timeline without a history file, or with a placeholder, has no known
+     * ancestors.
+     */
     Lineage lineage(Timeline timeline) throws IOException, OperationFailed, InterruptedException {
         try {
             return lineage(TimelineHistory.parse(timeline, histories().contains(timeline) ? history(timeline) : ""));
@@ -238,7 +244,10 @@ final class SystemWal implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** Returns the first record with a time on one of the lineage's timelines: the one that starts it, unless that has expired. */
+    /**
+     * Returns the first record with a timestamp on one of the lineage's timelines. That is the record that starts the
+     * timeline, unless it has expired.
+     */
     Optional<WalRecord> firstOn(Lineage lineage, Timeline timeline)
             throws IOException, OperationFailed, InterruptedException {
         return first(lineage, lineage.begin(timeline), Lineage.END, WalRecord::hasTime);

@@ -14,8 +14,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Finds the WAL records that an LSN, a transaction ID or the name of a restore point can mean. PostgreSQL itself would stop at the first
- * match after the backup: it ignores the epoch, accepts an abort, and does not notice a second restore point of the same name.
+ * Finds the WAL records that an LSN, a transaction ID or the name of a restore point can refer to. PostgreSQL itself
+ * would stop at the first match after the backup: it ignores the transaction ID epoch, accepts an abort, and does not
+ * notice a second restore point of the same name.
  */
 final class TargetSearch {
     private static final long REPORT_EVERY_BYTES = 1L << 30;
@@ -27,8 +28,10 @@ final class TargetSearch {
     private long reported = -1;
 
     /**
-     * @param description says what is there, for the operator
-     * @param objection why the restore must not stop there
+     * A WAL record that matches the target.
+     *
+     * @param description a description of the record for the operator
+     * @param objection the reason why the restore must not stop there, if any
      */
     record Match(Lineage lineage, Stop stop, String description, Optional<String> objection) {
         Timeline timeline() {
@@ -66,7 +69,10 @@ final class TargetSearch {
         return matches;
     }
 
-    /** Stops after the preceding record where possible, so that the end of the archive is a valid target. */
+    /**
+     * Returns the match for an LSN target. It stops after the preceding record if possible, so that the end of the
+     * archive is a valid target.
+     */
     private Optional<Match> atLocation(Lineage lineage, Lsn lsn)
             throws IOException, OperationFailed, InterruptedException {
         if (lsn.value() < 0 || lsn.value() > Long.MAX_VALUE / 2) {
@@ -103,7 +109,7 @@ final class TargetSearch {
         for (WalRecord record : found) {
             if (!(point.target() instanceof RecoveryTarget.Transaction transaction)) {
                 Stop after = new Stop(record.start(), record.end(), true);
-                String description = "restore point of " + record.time() + " at LSN " + record.start();
+                String description = "restore point created at " + record.time() + " (LSN " + record.start() + ")";
                 matches.add(new Match(lineage, after, description, Optional.empty()));
             } else if (isInEpoch(lineage, record, transaction.id())) {
                 matches.add(ofTransaction(lineage, record, transaction.id()));
@@ -121,7 +127,10 @@ final class TargetSearch {
                 && point.target().equals(new RecoveryTarget.Named(record.name()));
     }
 
-    /** A transaction is less than 2^31 IDs away from the preceding checkpoint, which records the epoch. */
+    /**
+     * Returns true if the record belongs to the transaction ID epoch of the given ID. A transaction is less than 2^31
+     * IDs away from the preceding checkpoint, which records the epoch.
+     */
     private boolean isInEpoch(Lineage lineage, WalRecord record, long id)
             throws IOException, OperationFailed, InterruptedException {
         if (id >>> Integer.SIZE == 0) {
@@ -140,8 +149,7 @@ final class TargetSearch {
                     + ", so it has no commit: --to lsn:" + record.start() + " stops at the rollback");
         } else if (record.transaction() != (int) id) {
             objection = Optional.of(
-                    id + " is a subtransaction, which has no commit of its own: name its transaction with --to xid:"
-                            + Integer.toUnsignedString(record.transaction()));
+                    id + " is a subtransaction, which has no commit of its own: specify its top-level transaction with --to xid:" + Integer.toUnsignedString(record.transaction()));
         }
         return new Match(
                 lineage,

@@ -21,7 +21,11 @@ final class TimelineChoice {
     private final SystemWal wal;
     private final Optional<Timeline> running;
 
-    /** @param running the timeline of the primary, if it runs on this database system */
+    /**
+     * Creates a selector for the timelines of one database system.
+     *
+     * @param running the timeline of the primary, if the primary runs on this database system
+     */
     TimelineChoice(SystemWal wal, Optional<Timeline> running) {
         this.wal = wal;
         this.running = running;
@@ -35,7 +39,10 @@ final class TimelineChoice {
         return wal.lineage(timeline);
     }
 
-    /** Returns the lineage of the primary, or else of the newest timeline, provided that it has replaced all others. */
+    /**
+     * Returns the lineage of the primary. Without a running primary, returns the lineage of the newest timeline,
+     * provided that this timeline has superseded all others.
+     */
     Lineage latest(List<String> warnings) throws IOException, OperationFailed, InterruptedException {
         if (running.isPresent()) {
             return wal.lineage(running.get());
@@ -135,7 +142,11 @@ final class TimelineChoice {
         return timelines.get(index);
     }
 
-    /** A timeline was in use if it has a later commit, or if a standby took over from it later. A restore does not prove that. */
+    /**
+     * Returns a lineage that shows that the timeline was in use at the given time, or empty if there is none. A
+     * timeline was in use if it has a later commit, or if a standby was promoted from it later. A later restore does
+     * not prove that.
+     */
     private Optional<Lineage> continuing(Timeline timeline, List<Lineage> through, Instant time)
             throws IOException, OperationFailed, InterruptedException {
         List<Lineage> longestFirst = new ArrayList<>(through);

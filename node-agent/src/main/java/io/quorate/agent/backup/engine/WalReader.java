@@ -49,7 +49,7 @@ final class WalReader {
         return new Lsn(position);
     }
 
-    /** Returns nothing at the end of the valid WAL. The reader must not be used after that. */
+    /** Returns the next record, or empty at the end of the valid WAL. The reader must not be used after that. */
     Optional<WalRecord> next() throws IOException, OperationFailed, InterruptedException {
         if (!isAtRecord && !skipContinuation()) {
             return Optional.empty();
@@ -138,7 +138,10 @@ final class WalReader {
         return true;
     }
 
-    /** The pages of a recycled segment still carry their former address. */
+    /**
+     * Loads the page at the current position, and returns false if it is unavailable. The page address is checked
+     * because the pages of a recycled segment still carry their previous address.
+     */
     private boolean load() throws IOException, OperationFailed, InterruptedException {
         long address = position - position % PAGE;
         if (address != loaded) {

@@ -94,7 +94,7 @@ record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuf
         return kind != Kind.SWITCH && kind != Kind.OTHER;
     }
 
-    /** Returns when it was written. A checkpoint has only whole seconds. */
+    /** Returns the time at which the record was written. The time of a checkpoint is truncated to seconds. */
     Instant time() {
         return isCheckpoint()
                 ? Instant.ofEpochSecond(data.getLong(64))

@@ -13,17 +13,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How a server on restored data gets its WAL: by {@code fetch-wal.sh}, which also notes how far it came. PostgreSQL itself takes an archive that
- * fails for one that has ended.
+ * Describes how a server that recovers restored data obtains its WAL. The server runs {@code fetch-wal.sh}, which also
+ * records how far recovery has progressed. The script is needed because PostgreSQL treats a failing archive as the end
+ * of the WAL.
  *
- * @param last the segment with which the recovery ends, unless its target comes before
- * @param own the {@code pg_wal} of the stopped server that wrote this WAL: it has what the archive lacks
- * @param isBesideTablespaces of living data: replaying CREATE TABLESPACE would write into them
+ * @param last the segment at which recovery ends, unless it reaches its target earlier
+ * @param own the {@code pg_wal} directory of the stopped server that wrote this WAL, which holds the segments that are
+ *     not yet archived
+ * @param isBesideTablespaces true if tablespaces of live data are on the same host, so that replaying CREATE TABLESPACE
+ *     would write into them
  */
 record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> own, boolean isBesideTablespaces) {
     private static final String SCRIPT = "fetch-wal.sh";
 
-    /** @param work for the script's notes */
+    /**
+     * Returns the text of the script, preceded by the definitions of its variables.
+     *
+     * @param work the directory in which the script writes its status files
+     */
     String script(Path data, Path work, Path binaries) throws IOException {
         String options = Stream.concat(
                         plan.whereabouts().stream(), Stream.of("--pg1-path=" + data, "--no-archive-async"))
@@ -45,7 +52,7 @@ record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> own, boo
         return name + "=" + quoted(value) + "\n";
     }
 
-    /** For the shell. */
+    /** Quotes the text as a single shell argument. */
     static String quoted(String text) {
         return "'" + text.replace("'", "'\\''") + "'";
     }
@@ -54,7 +61,7 @@ record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> own, boo
         return Files.exists(work.resolve("replayed"));
     }
 
-    /** Why the script has ended the recovery. */
+    /** Returns the reason why the script aborted the recovery, or empty if it did not. */
     static Optional<String> refusal(Path work) throws IOException {
         Path note = work.resolve("refusal");
         return Files.exists(note)

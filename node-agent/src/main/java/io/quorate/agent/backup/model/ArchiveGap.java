@@ -9,8 +9,8 @@ import java.util.Optional;
  *
  * @param first the name of the first missing file
  * @param last the name of the last missing file
- * @param from the latest time that is known to lie before the gap; empty if the gap begins within the oldest backup
- * @param until the end of the first sound backup after the gap; empty while there is none
+ * @param from the latest time that is known to precede the gap; empty if the gap begins within the oldest backup
+ * @param until the end of the first valid backup after the gap; empty while there is none
  */
 public record ArchiveGap(String first, String last, Optional<Instant> from, Optional<Instant> until) {
     /** Returns the names of the missing files. They identify the gap. */

@@ -14,17 +14,19 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * How backups of the cluster are made. It stands among the settings of all nodes, in names that PostgreSQL leaves alone, so that it survives what they
- * do.
+ * The backup configuration of the cluster. It is stored among the cluster-wide parameters, under names that PostgreSQL
+ * ignores, so it is as durable as they are.
  *
  * @param stanza pgBackRest's name for the cluster
- * @param repository directory that all nodes reach; empty where pgBackRest's own file says where the repository is
- * @param config pgBackRest's own file on each node; empty for its usual one
- * @param full when to make a full backup
- * @param incremental when to make one of what has changed since the last
- * @param proof when to prove the newest one
- * @param keep how many full ones, with those that build on them; empty where nobody has said it
- * @param isFromStandby pgBackRest's own file names the other nodes, and one of them is to be copied
+ * @param repository a directory that all nodes can reach; empty if the pgBackRest configuration file specifies the
+ *     repository
+ * @param config the path of the pgBackRest configuration file on each node; empty for the default path
+ * @param full the schedule of full backups
+ * @param incremental the schedule of incremental backups
+ * @param proof the schedule for verifying the newest backup
+ * @param keep the number of full backups to keep, with the backups that depend on them; empty if it is not set
+ * @param isFromStandby whether the pgBackRest configuration file lists the other nodes, and the backup should copy from
+ *     a standby
  */
 public record BackupPlan(
         String stanza,
@@ -52,10 +54,10 @@ public record BackupPlan(
     private static final int USUAL_KEEP = 2;
 
     /**
-     * Empty when no backups are wanted.
+     * Parses the backup configuration, or returns empty if backups are not enabled.
      *
-     * @param parameters of the settings of all nodes
-     * @throws IllegalArgumentException with all that is wrong, for people
+     * @param parameters the cluster-wide parameters
+     * @throws IllegalArgumentException with a message for the operator that lists all errors
      */
     public static Optional<BackupPlan> of(Map<String, String> parameters) {
         List<String> mistakes = mistakes(parameters);
@@ -78,18 +80,18 @@ public record BackupPlan(
         return Optional.ofNullable(parameters.get(name)).map(Timetable::parse);
     }
 
-    /** What is wrong with the plan in these settings, as sentences. */
+    /** Returns one message for each error in the backup parameters. */
     public static List<String> mistakes(Map<String, String> parameters) {
         List<String> found = new ArrayList<>();
         parameters.keySet().stream()
                 .filter(name -> name.startsWith(PREFIX))
                 .filter(Predicate.not(NAMES::contains))
-                .forEach(name -> found.add(name + " is no setting of backups: expected one of " + NAMES));
+                .forEach(name -> found.add("unknown backup parameter " + name + ": expected one of " + NAMES));
         check(parameters, STANZA, "[A-Za-z0-9][A-Za-z0-9_.-]{0,63}", "letters, digits, '.', '-' and '_'", found);
         check(parameters, REPOSITORY, "/.*", "an absolute path", found);
         check(parameters, CONFIG, "/.*", "an absolute path", found);
         check(parameters, FROM_STANDBY, "on|off", "on or off", found);
-        check(parameters, KEEP, "[1-9][0-9]{0,3}", "a number from 1 to 9999", found);
+        check(parameters, KEEP, "[1-9][0-9]{0,3}", "an integer from 1 to 9999", found);
         for (String name : List.of(FULL, INCREMENTALS, PROOF)) {
             try {
                 Optional<Timetable> unused = time(parameters, name);
@@ -98,7 +100,7 @@ public record BackupPlan(
             }
         }
         if (!parameters.containsKey(STANZA) && parameters.keySet().stream().anyMatch(NAMES::contains)) {
-            found.add(STANZA + " is missing: without it there are no backups ('clusterctl backup setup' sets all)");
+            found.add(STANZA + " is missing: expected a stanza name, without which no backups are taken ('clusterctl backup setup' sets all required parameters)");
         }
         return found;
     }
@@ -107,14 +109,15 @@ public record BackupPlan(
             Map<String, String> parameters, String name, String form, String expected, List<String> found) {
         String value = parameters.get(name);
         if (value != null && !value.matches(form)) {
-            found.add(name + " is '" + value + "': expected " + expected);
+            found.add("invalid value \"" + value + "\" for " + name + ": expected " + expected);
         }
     }
 
     /**
-     * The type of the backup that is due; empty for none. There is always to be one that can be restored.
+     * Returns the type of the backup that is due, or empty if none is. A full backup is always due if there is none to
+     * restore from.
      *
-     * @param present those of the cluster's present database system
+     * @param present the backups of the cluster's current database system
      */
     public Optional<String> due(List<StoredBackup> present, Instant now, ZoneId zone) {
         Function<Predicate<StoredBackup>, Optional<Instant>> last = wanted ->
@@ -133,7 +136,7 @@ public record BackupPlan(
                 .isPresent();
     }
 
-    /** Whether these settings name the same stanza in the same repository. */
+    /** Returns true if the given parameters name the same stanza in the same repository. */
     public boolean isKeptAsIn(Map<String, String> parameters) {
         return stanza.equals(parameters.get(STANZA))
                 && repository.equals(Optional.ofNullable(parameters.get(REPOSITORY)))
@@ -157,7 +160,7 @@ public record BackupPlan(
                         || stanzaId().equals(other.stanzaId()));
     }
 
-    /** What every call of pgBackRest is given, to find the backups. */
+    /** Returns the options that every pgBackRest command needs to locate the backups. */
     public List<String> whereabouts() {
         List<String> options = new ArrayList<>(List.of("--stanza=" + stanza));
         config.ifPresent(file -> options.add("--config=" + file));
@@ -166,9 +169,10 @@ public record BackupPlan(
     }
 
     /**
-     * How many full backups stay; empty where that is left to pgBackRest's own file. Backups of before Quorate go only when somebody says so.
+     * Returns how many full backups to keep, or empty to leave that to the pgBackRest configuration file. Backups that
+     * predate Quorate expire only if the operator sets a retention explicitly.
      *
-     * @param areAllOwn Quorate has made all that the repository has
+     * @param areAllOwn whether Quorate has taken all backups in the repository
      */
     public Optional<Integer> kept(boolean areAllOwn) {
         boolean isOurs = areAllOwn && repository.isPresent() && config.isEmpty();
@@ -176,8 +180,9 @@ public record BackupPlan(
     }
 
     /**
-     * Returns whether old backups may expire. An operator who searches for the right time restores more than once, and each restore is followed by
-     * a full backup. The backups of earlier data therefore stay until the current data have enough sound backups of their own.
+     * Returns whether old backups may expire. An operator who searches for the right time restores more than once, and
+     * each restore is followed by a full backup. The backups of earlier data therefore stay until the current data has
+     * enough valid backups of its own.
      *
      * @param all the backups in the repository, including the one that was just made
      */
@@ -188,7 +193,7 @@ public record BackupPlan(
         return all.stream().noneMatch(StoredBackup::isFormer) || own >= Math.max(USUAL_KEEP, keep.orElse(0));
     }
 
-    /** Whether a proof is due. */
+    /** Returns true if a verification is due. */
     public boolean isProofDue(Optional<Instant> last, Instant now, ZoneId zone) {
         return proof.isPresent() && isDue(proof, last.orElse(Instant.EPOCH), now, zone);
     }

@@ -18,19 +18,20 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A file for each database, again and again, for people who want one beside the backups. It stands among the settings of all nodes as they do.
+ * The configuration of periodic dumps, which write one file per database in addition to the backups. Like the backup
+ * configuration, it is stored among the cluster-wide parameters.
  *
- * @param directory that all nodes reach
- * @param times when to dump all databases
- * @param daily of how many last days one dump is kept
- * @param weekly the same of weeks
- * @param monthly the same of months
+ * @param directory a directory that all nodes can reach
+ * @param times the schedule for dumping all databases
+ * @param daily the number of recent days for which one dump is kept
+ * @param weekly the number of recent weeks for which one dump is kept
+ * @param monthly the number of recent months for which one dump is kept
  */
 public record DumpPlan(String directory, Timetable times, int daily, int weekly, int monthly) {
     public static final String PREFIX = "dump.";
 
     public static final String DIRECTORY = PREFIX + "directory";
-    /** A large dump takes hours. */
+    /** The grace period before a dump is overdue, because a large dump takes hours. */
     private static final Duration GRACE = Duration.ofHours(6);
 
     private static final String TIMES = PREFIX + "times";
@@ -40,10 +41,10 @@ public record DumpPlan(String directory, Timetable times, int daily, int weekly,
     private static final Map<String, String> USUAL = Map.of(TIMES, "0 2 * * *", DAILY, "7", WEEKLY, "4", MONTHLY, "12");
 
     /**
-     * Empty when no dumps are wanted.
+     * Parses the dump configuration, or returns empty if dumps are not enabled.
      *
-     * @param parameters of the settings of all nodes
-     * @throws IllegalArgumentException with all that is wrong, for people
+     * @param parameters the cluster-wide parameters
+     * @throws IllegalArgumentException with a message for the operator that lists all errors
      */
     public static Optional<DumpPlan> of(Map<String, String> parameters) {
         List<String> mistakes = mistakes(parameters);
@@ -63,21 +64,20 @@ public record DumpPlan(String directory, Timetable times, int daily, int weekly,
         return parameters.getOrDefault(name, USUAL.getOrDefault(name, ""));
     }
 
-    /** What is wrong with the plan in these settings, as sentences. */
+    /** Returns one message for each error in the dump parameters. */
     public static List<String> mistakes(Map<String, String> parameters) {
         List<String> found = new ArrayList<>();
         parameters.keySet().stream()
                 .filter(name -> name.startsWith(PREFIX))
                 .filter(name -> !name.equals(DIRECTORY) && !USUAL.containsKey(name))
-                .forEach(name -> found.add(name + " is no setting of dumps: expected " + DIRECTORY + " or one of "
-                        + USUAL.keySet().stream().sorted().toList()));
+                .forEach(name -> found.add("unknown dump parameter " + name + ": expected " + DIRECTORY + " or one of " + USUAL.keySet().stream().sorted().toList()));
         String directory = parameters.getOrDefault(DIRECTORY, "/");
         if (!directory.startsWith("/")) {
-            found.add(DIRECTORY + " is '" + directory + "': expected an absolute path");
+            found.add("invalid value \"" + directory + "\" for " + DIRECTORY + ": expected an absolute path");
         }
         for (String name : List.of(DAILY, WEEKLY, MONTHLY)) {
             if (!value(parameters, name).matches("[0-9]{1,4}")) {
-                found.add(name + " is '" + value(parameters, name) + "': expected a number from 0 to 9999");
+                found.add("invalid value \"" + value(parameters, name) + "\" for " + name + ": expected an integer from 0 to 9999");
             }
         }
         try {
@@ -88,20 +88,28 @@ public record DumpPlan(String directory, Timetable times, int daily, int weekly,
         return found;
     }
 
-    /** @param last when the newest one was begun; the first one is due at once */
+    /**
+     * Returns true if a dump is due. The first dump is due immediately.
+     *
+     * @param last the start time of the newest dump
+     */
     public boolean isDue(Optional<Instant> last, Instant now, ZoneId zone) {
         return last.isEmpty()
                 || times.lastUntil(now, zone).filter(last.get()::isBefore).isPresent();
     }
 
-    /** @param watchedSince since when a dump has been due if none is known */
+    /**
+     * Returns true if a dump has been due for longer than the grace period.
+     *
+     * @param watchedSince the time since which a dump has been due, used if no dump is known
+     */
     public boolean isOverdue(Optional<Instant> last, Instant watchedSince, Instant now, ZoneId zone) {
         return last.isPresent()
                 ? isDue(last, now.minus(GRACE), zone)
                 : watchedSince.plus(GRACE).isBefore(now);
     }
 
-    /** Those that may go. The last one stays, however old it is. */
+    /** Returns the dumps that may be deleted. The newest dump is always kept, regardless of its age. */
     public List<LocalDateTime> surplus(List<LocalDateTime> dumps) {
         List<LocalDateTime> newestFirst =
                 dumps.stream().sorted(Comparator.reverseOrder()).toList();

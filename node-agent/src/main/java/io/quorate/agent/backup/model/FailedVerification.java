@@ -7,6 +7,7 @@ import java.time.Instant;
  *
  * @param node the name of the node that ran it
  * @param system the identifier of the cluster's database system at that time, unsigned
- * @param suspendsExpiry a backup that counts as sound may not be restorable, so older backups must not expire
+ * @param suspendsExpiry whether a backup that counts as valid may not be restorable, so that older backups must not
+ *     expire
  */
 public record FailedVerification(String node, long system, Instant at, boolean suspendsExpiry, String reason) {}

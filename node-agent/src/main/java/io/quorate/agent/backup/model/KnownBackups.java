@@ -8,8 +8,8 @@ import java.util.Optional;
 /**
  * The backups of a cluster.
  *
- * @param all oldest first
- * @param proved the last one that this node has restored for a trial
+ * @param all all backups, oldest first
+ * @param proved the last backup that this node has verified with a test restore
  * @param damage what is wrong with each damaged backup, by label
  * @param externalHost the repository host, if the agent cannot start backups there
  */
@@ -21,8 +21,10 @@ public record KnownBackups(
     }
 
     /**
-     * @param label of the backup that could be restored then
-     * @param system identifier of its database system, unsigned
+     * A successful test restore.
+     *
+     * @param label the label of the backup that was restored
+     * @param system the identifier of its database system, unsigned
      */
     public record Proof(String label, long system, Instant at) {}
 }

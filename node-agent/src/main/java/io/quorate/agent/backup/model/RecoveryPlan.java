@@ -26,9 +26,11 @@ public record RecoveryPlan(StoredBackup backup, Optional<Lineage> lineage, Optio
     }
 
     /**
-     * @param start of the record
-     * @param end of the record
-     * @param isInclusive the record itself is replayed
+     * The WAL record at which recovery stops.
+     *
+     * @param start the start of the record
+     * @param end the end of the record
+     * @param isInclusive whether the record itself is replayed
      */
     public record Stop(Lsn start, Lsn end, boolean isInclusive) {
         /** Returns where the replayed WAL ends, give or take a page header. */

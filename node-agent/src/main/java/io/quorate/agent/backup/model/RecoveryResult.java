@@ -8,9 +8,9 @@ import java.util.Optional;
 /**
  * Reports where a recovery has actually stopped.
  *
- * @param end of the replayed WAL, on the timeline that wrote it
- * @param lastCommit time of the last commit that the restored data contain; empty if the available WAL has none
- * @param loss empty if no data were replaced, or if the restored data contain all their commits
+ * @param end the end of the replayed WAL, on the timeline that wrote it
+ * @param lastCommit the time of the last commit in the restored data; empty if the available WAL has none
+ * @param loss the lost commits; empty if no data was replaced, or if the restored data contains all of its commits
  */
 public record RecoveryResult(
         WalPosition end, Optional<Instant> lastCommit, Optional<Loss> loss, List<String> warnings) {
@@ -19,10 +19,10 @@ public record RecoveryResult(
     }
 
     /**
-     * The commits that the replaced data have and the restored data lack.
+     * The commits that the replaced data has and the restored data lacks.
      *
      * @param until when the server of the replaced data was stopped
-     * @param transactions how many; empty if they were not counted
+     * @param transactions the number of lost commits; empty if they were not counted
      */
     public record Loss(Instant since, Instant until, Optional<Long> transactions) {}
 
@@ -30,7 +30,7 @@ public record RecoveryResult(
     public String summary() {
         return "recovery ended at LSN " + end.lsn() + " on timeline " + end.timeline()
                 + lastCommit
-                        .map(time -> "; the last replayed commit is of " + time)
+                        .map(time -> "; the last replayed commit was at " + time)
                         .orElse("")
                 + loss.map(lost -> "; the commits from " + lost.since() + " to " + lost.until() + " are lost")
                         .orElse("");

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one node found in the cluster's stanza.
+ * The contents of the cluster's stanza, as one node found them.
  *
- * @param backups oldest first
+ * @param backups the backups, oldest first
  * @param system the identifier of the stanza's current database system, unsigned
  * @param lastSegment the newest WAL segment of that system
  */

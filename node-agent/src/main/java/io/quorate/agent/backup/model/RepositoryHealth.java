@@ -8,13 +8,13 @@ import java.util.Optional;
 /**
  * The result of the primary's inspection of the repository.
  *
- * @param damage the label of the newest backup and what is wrong with it; empty if it is sound
+ * @param damage the label of the newest backup and what is wrong with it; empty if it is valid
  * @param incomplete the labels of the backups whose files are missing or truncated
- * @param gaps oldest first
+ * @param gaps the gaps in the WAL archive, oldest first
  * @param lostBackup the label of a backup that was the newest one and then disappeared
  * @param neededBackup the type of the backup that is needed regardless of the schedule
  * @param externalHost the repository host, if the agent cannot start backups there
- * @param isArchiveModeOff the running server reports that {@code archive_mode} is off
+ * @param isArchiveModeOff whether the running server reports that {@code archive_mode} is off
  */
 public record RepositoryHealth(
         RepositoryContents contents,

@@ -17,7 +17,11 @@ public record RestorePoint(
         boolean isInclusive,
         Optional<Timeline> timeline,
         Optional<String> backup) {
-    /** @throws IllegalArgumentException if the options do not fit the target, with a message for the operator */
+    /**
+     * Checks that the options fit the target.
+     *
+     * @throws IllegalArgumentException if they do not, with a message for the operator
+     */
     public RestorePoint {
         if (isInclusive
                 && !(target instanceof RecoveryTarget.Location || target instanceof RecoveryTarget.Transaction)) {
@@ -33,7 +37,11 @@ public record RestorePoint(
         }
     }
 
-    /** @throws IllegalArgumentException if {@link RecoveryTarget#parse} refuses the target */
+    /**
+     * Returns a restore point for the given target, with default options.
+     *
+     * @throws IllegalArgumentException if {@link RecoveryTarget#parse} rejects the target
+     */
     public static RestorePoint of(BackupPlan plan, String target) {
         return new RestorePoint(plan, RecoveryTarget.parse(target), false, Optional.empty(), Optional.empty());
     }
@@ -74,6 +82,6 @@ public record RestorePoint(
         if (target instanceof RecoveryTarget.Named named) {
             return "the restore point \"" + named.name() + "\"";
         }
-        return time().map(moment -> "the state of " + moment).orElse("the latest state");
+        return time().map(moment -> "the state as of " + moment).orElse("the latest state");
     }
 }

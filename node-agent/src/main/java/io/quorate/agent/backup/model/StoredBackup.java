@@ -10,12 +10,14 @@ import java.util.Optional;
  *
  * @param label pgBackRest's name for it
  * @param type full, diff or incr
- * @param system identifier of the database system that it is of, unsigned
- * @param isFormer the stanza has gone on with other data since, after an upgrade, a restore or the way back from one
- * @param walEnd up to where WAL belongs to it; empty where an old pgBackRest has made it
- * @param databaseBytes size of the data
- * @param storedBytes what it takes in the repository, besides those that it builds on
- * @param isDamaged it has invalid page checksums, lacks files or has failed verification, or it depends on a damaged file of a prior backup
+ * @param system the identifier of the database system from which it was taken, unsigned
+ * @param isFormer whether the stanza has since moved on to other data, through an upgrade, a restore or a rollback of
+ *     either
+ * @param walEnd the end of the WAL that belongs to the backup; empty if an old pgBackRest version took it
+ * @param databaseBytes the size of the database
+ * @param storedBytes its size in the repository, excluding the backups on which it depends
+ * @param isDamaged whether it has invalid page checksums, lacks files, has failed verification, or depends on a damaged
+ *     file of a prior backup
  */
 public record StoredBackup(
         String label,
@@ -33,12 +35,12 @@ public record StoredBackup(
     /** Allows for the difference between the clocks of the nodes. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
 
-    /** Returns whether a wrong clock has dated the backup, so that its age is unknown. */
+    /** Returns true if the backup is dated in the future because of a wrong clock, so that its age is unknown. */
     public boolean isInFuture(Instant now) {
         return end.isAfter(now.plus(CLOCK_TOLERANCE));
     }
 
-    /** Returns the same backup, marked as damaged. */
+    /** Returns a copy that is marked as damaged. */
     public StoredBackup damaged() {
         return new StoredBackup(label, type, system, isFormer, start, end, walEnd, databaseBytes, storedBytes, true);
     }

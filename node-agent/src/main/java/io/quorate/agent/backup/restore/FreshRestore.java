@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Puts a backup into the place of this node's data before there are any. They become those of an ordinary server, which a founding can adopt. */
+/**
+ * Restores a backup into this node's empty data directory. The result is the data of an ordinary server, from which a
+ * cluster can be created.
+ */
 public final class FreshRestore {
     private static final Duration LONGEST_STALL = Duration.ofHours(2);
     private static final Duration TO_END = Duration.ofSeconds(10);
@@ -38,16 +41,17 @@ public final class FreshRestore {
         this.point = point;
     }
 
-    /** Returns what was done, for people. An attempt that was broken off is made again from its beginning. */
+    /**
+     * Runs the restore, and returns messages that describe what was done. An interrupted attempt is repeated from the
+     * beginning.
+     */
     public ActionResult<List<String>> run(Consumer<String> phases) throws InterruptedException {
         try {
             return ActionResult.done(restore(phases, Deadline.afterIdleProgram(LONGEST_STALL)));
         } catch (OperationFailed e) {
             return ActionResult.failed("restore: " + e.getMessage());
         } catch (StanzaMissing e) {
-            return ActionResult.failed("restore: stanza \"" + point.plan().stanza() + "\" does not exist in "
-                    + point.plan().repository().orElse("the repository")
-                    + ". Mount the repository, and name it with --repository and the old cluster with --stanza");
+            return ActionResult.failed("restore: stanza \"" + point.plan().stanza() + "\" does not exist in " + point.plan().repository().orElse("the repository") + ". Mount the repository, and specify it with --repository and the old cluster with --stanza");
         } catch (IOException e) {
             return ActionResult.failed("restore: " + e);
         }
@@ -57,7 +61,7 @@ public final class FreshRestore {
             throws IOException, OperationFailed, InterruptedException {
         Path data = on.files().data();
         if (!DataDirectoryLook.isEmpty(data)) {
-            throw new OperationFailed("there are data in " + data + ": move them aside first");
+            throw new OperationFailed("the data directory " + data + " is not empty; move its contents away first");
         }
         Path place = on.files().beside(".restoring");
         if (Files.exists(place)) {
@@ -70,26 +74,22 @@ public final class FreshRestore {
         RestoredData restored = new RestoredData(on, point, place);
         RecoveryPlan plan = restored.plan(system -> Optional.empty(), List.of(), phases, deadline);
         StoredBackup source = plan.backup();
-        phases.accept("begins with the backup " + source.label() + ", which ended at " + source.end()
-                + plan.lineage()
-                        .map(lineage -> ", and follows timeline " + lineage.timeline())
-                        .orElse(""));
+        phases.accept("starting from backup " + source.label() + ", which ended at " + source.end() + plan.lineage().map(lineage -> ", and following timeline " + lineage.timeline()).orElse(""));
         plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
         restored.fetch(source, List.of(), phases, deadline);
         phases.accept("replaying WAL up to " + point);
         RecoveryResult result = restored.recover(plan, new RetainedDirectories(on.files()).haveTablespaces(), deadline);
         on.writer().rename(place, data);
         List<String> report = new ArrayList<>();
-        report.add("restored " + point + " into " + data + ": start the agent, and found the cluster on it");
+        report.add("restored " + point + " into " + data + "; start the agent, and create the cluster from this data");
         report.add(result.summary());
         if (point.isLatest()) {
-            report.add("the archive ends there: commits that the old cluster had not archived are lost");
+            report.add("the archive ends at that point: commits that the old cluster had not archived are lost");
         }
         result.warnings().forEach(warning -> report.add("warning: " + warning));
         if (source.isFormer()) {
             report.add(
-                    "the stanza has gone on with other data since, and takes no WAL of these: give the new cluster another one"
-                            + " with 'clusterctl backup setup --stanza NAME'");
+                    "the stanza has since been used for other data, and does not accept WAL from the restored data; give the new cluster another stanza" + " with 'clusterctl backup setup --stanza NAME'");
         }
         return report;
     }

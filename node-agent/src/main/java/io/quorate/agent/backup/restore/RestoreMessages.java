@@ -15,12 +15,19 @@ import java.util.Optional;
 
 /** Converts the request and the result of a restore from and to protobuf. */
 public final class RestoreMessages {
-    /** Precedes the target of a request with options. An earlier agent would ignore the options, but it refuses such a target. */
+    /**
+     * The prefix of the recovery target in a request that has options. An older agent would ignore the options, but it
+     * rejects a target with this prefix.
+     */
     private static final String WITH_OPTIONS = "requires-newer-agent:";
 
     private RestoreMessages() {}
 
-    /** @throws IllegalArgumentException with a message for the operator */
+    /**
+     * Returns the restore point that the request describes.
+     *
+     * @throws IllegalArgumentException with a message for the operator
+     */
     public static RestorePoint point(BackupPlan plan, UpgradeServerRequest request) {
         String target = request.getRestore();
         RestoreOptions options = request.getRestoreOptions();

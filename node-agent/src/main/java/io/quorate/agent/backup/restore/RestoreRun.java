@@ -57,7 +57,7 @@ public final class RestoreRun {
         return new ServerFiles(data, on.files().state());
     }
 
-    /** Chooses the backup and the timeline, and copies the backup unless this is a trial. */
+    /** Chooses the backup and the timeline, and copies the backup unless this is a dry run. */
     public Findings prepare(boolean isTrial, Consumer<String> phases, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         UpgradePlaces.clear(on);
@@ -74,29 +74,28 @@ public final class RestoreRun {
         Optional<String> shortage = room.shortage();
         if (shortage.isPresent()) {
             return Findings.of(
-                    List.of("there is no room for the restored data beside the present ones: " + shortage.get()));
+                    List.of("not enough disk space for the restored data in addition to the current data: " + shortage.get()));
         }
         Optional<Path> copy = new RetainedDirectories(on.files()).copyOf(source.system());
         List<String> obstacles = copy.isPresent() ? versionObstacles(copy.get(), deadline) : List.of();
         if (!obstacles.isEmpty()) {
             return Findings.of(obstacles);
         }
-        phases.accept("begins with the backup " + source.label() + " (" + WalWords.size(source.databaseBytes())
-                + "), which ended at " + source.end()
-                + plan.lineage()
-                        .map(lineage -> ", and follows timeline " + lineage.timeline())
-                        .orElse(""));
+        phases.accept("starting from backup " + source.label() + " (" + WalWords.size(source.databaseBytes()) + "), which ended at " + source.end() + plan.lineage().map(lineage -> ", and following timeline " + lineage.timeline()).orElse(""));
         phases.accept(expectedLoss(plan));
         if (!keepsEverything(plan)) {
             plan = plan.withWarnings(subscriptions);
         }
-        // Earlier clients print only phases before they ask for confirmation.
+        // Earlier client versions print only the phases before they ask for confirmation.
         plan.warnings().forEach(warning -> phases.accept("warning: " + warning));
         obstacles = isTrial ? List.of() : fetch(source, phases, deadline);
         return obstacles.isEmpty() ? Findings.of(plan) : Findings.of(obstacles);
     }
 
-    /** Checks that the major version of these data starts with the present configuration. Otherwise no primary would be left to undo the restore. */
+    /**
+     * Checks that the major version of this data starts with the current configuration. Otherwise no primary would be
+     * left to undo the restore.
+     */
     private List<String> versionObstacles(Path data, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         Optional<Integer> version = DataDirectoryLook.majorVersion(data);
@@ -105,7 +104,7 @@ public final class RestoreRun {
                 : UpgradeCheck.versionObstacles(on, version.get(), on.files().data(), deadline);
     }
 
-    /** Makes the target findable in the WAL, and returns a warning for each subscription. */
+    /** Ensures that recovery can find the target in the WAL, and returns a warning for each subscription. */
     private List<String> prepareServer(Deadline deadline) throws SQLException {
         try (ServerSession session = on.sessions().open(deadline.atMost(QUERIES))) {
             if (point.time().isPresent()) {
@@ -115,14 +114,15 @@ public final class RestoreRun {
                 String unused = session.text("SELECT pg_switch_wal()");
             }
             return session.rows("SELECT DISTINCT quote_ident(subname) FROM pg_subscription ORDER BY 1").stream()
-                    .map(row -> "the publisher of subscription " + row.get(0).orElseThrow()
-                            + " will not send again the changes that followed the target: afterwards drop the"
-                            + " subscription, truncate its tables and create it again")
+                    .map(row -> "the publisher of subscription " + row.get(0).orElseThrow() + " will not resend the changes that followed the target; after the restore, drop the" + " subscription, truncate its tables and create it again")
                     .toList();
         }
     }
 
-    /** Recovery recognizes its target time by a later commit. A server at the wraparound limit has to do with the commits that it has. */
+    /**
+     * Commits a transaction, because recovery recognizes its target time by a later commit. A server at the wraparound
+     * limit must rely on its existing commits.
+     */
     private static void commitAfterTarget(ServerSession session) throws SQLException {
         try {
             String unused = session.text("SELECT txid_current()");
@@ -147,20 +147,19 @@ public final class RestoreRun {
 
     private String expectedLoss(RecoveryPlan plan) throws IOException {
         if (keepsEverything(plan)) {
-            return "clients lose nothing that this node has logged";
+            return "no transaction in this node's WAL will be lost";
         }
-        String more = ", and all that they commit until the backup is copied: stop them now if that matters";
+        String more = ", as will those committed until the backup has been copied; stop the clients now if that matters";
         if (point.isLatest() || plan.stop().isPresent()) {
-            return "clients lose what was committed since " + point + more;
+            return "transactions committed after " + point + " will be lost" + more;
         }
         Instant since =
                 point.time().map(OffsetDateTime::toInstant).orElse(plan.backup().end());
         Duration span = Duration.between(since, Instant.now());
-        return "clients lose what was committed since " + since + ": the last "
-                + (span.toMinutes() < 2 ? span.toSeconds() + " s" : span.toMinutes() + " min") + " so far" + more;
+        return "transactions committed after " + since + " (the last " + (span.toMinutes() < 2 ? span.toSeconds() + " s" : span.toMinutes() + " min") + " so far) will be lost" + more;
     }
 
-    /** Copies the backup and returns the obstacles that only the copy reveals. It is removed again if there are any. */
+    /** Copies the backup, and returns the problems that only the copy reveals. The copy is removed if there are any. */
     private List<String> fetch(StoredBackup source, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         boolean isUsable = false;
@@ -178,7 +177,10 @@ public final class RestoreRun {
         }
     }
 
-    /** Recovers the copy. It gets the present configuration: that of the backup may be older than what the cluster relies on. */
+    /**
+     * Recovers the copy. It gets the current configuration, because that of the backup may be older than what the
+     * cluster relies on.
+     */
     public RestoredData.Recovered recover(RecoveryPlan plan, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         places.begin(DataDirectoryLook.majorVersion(fresh.data()));
@@ -194,7 +196,7 @@ public final class RestoreRun {
         return recovered;
     }
 
-    /** Returns the data of a database system: the present ones, or those that an earlier restore has retained. */
+    /** Returns the data of a database system: either the current data, or data that an earlier restore has retained. */
     private Optional<ServerFiles> dataOf(long system, ServerFiles present) throws IOException {
         return DataDirectoryLook.systemIdentifier(present).equals(Optional.of(system))
                 ? Optional.of(present)

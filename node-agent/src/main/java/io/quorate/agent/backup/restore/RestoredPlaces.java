@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Where the data of a backup go that do not lie in the data directory itself: beside the present ones, as in a clone. */
+/**
+ * Chooses the locations of a restored backup's tablespaces and WAL. As in a clone, they are placed next to the current
+ * ones.
+ */
 final class RestoredPlaces {
     private final ServerContext on;
 
@@ -25,9 +28,9 @@ final class RestoredPlaces {
     }
 
     /**
-     * Those of pgBackRest.
+     * Creates the tablespace directories, and returns the pgBackRest arguments for them.
      *
-     * @param byOid places of the backup's tablespaces
+     * @param byOid the paths of the backup's tablespaces, by OID
      */
     List<String> arguments(Map<String, String> byOid) throws IOException, OperationFailed {
         CloneLayout layout = CloneLayout.of(on.files(), on.settings().node().name(), byOid.values());
@@ -40,7 +43,10 @@ final class RestoredPlaces {
         return arguments;
     }
 
-    /** WAL that has a volume of its own stays there. It has just begun anew: there is little to copy. */
+    /**
+     * Moves the new WAL to the WAL volume, if the old data had a separate one. The WAL has just been reset, so there is
+     * little to copy.
+     */
     void moveWal(ServerFiles old, ServerFiles fresh) throws IOException, OperationFailed {
         Optional<Path> place =
                 CloneLayout.of(old, on.settings().node().name(), List.of()).wal();

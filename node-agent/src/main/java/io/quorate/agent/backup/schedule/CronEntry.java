@@ -37,7 +37,10 @@ final class CronEntry {
                 Stream.of(fields.get(2), fields.get(4)).anyMatch(day -> day.startsWith("*") || day.startsWith("/"));
     }
 
-    /** Every date falls on every day of the week in some year, so only the length of the months matters. */
+    /**
+     * Returns true if the entry matches any date. Every date falls on every day of the week in some year, so only the
+     * length of the months matters.
+     */
     boolean isEverDue() {
         return !needsBothDays
                 || months.stream()
@@ -45,7 +48,10 @@ final class CronEntry {
                                 daysOfMonth.nextSetBit(1) <= Month.of(month).maxLength());
     }
 
-    /** A change of the clock can cross midnight, so the days next to the obvious one are examined too. */
+    /**
+     * Returns the latest scheduled time up to {@code now}. A clock change can cross midnight, so the adjacent days are
+     * examined too.
+     */
     Optional<Instant> lastUntil(Instant now, ZoneId zone) {
         LocalDate tomorrow = LocalDate.ofInstant(now, zone).plusDays(1);
         LocalDate earliest = isEverDue() ? tomorrow.minusYears(LONGEST_INTERVAL_YEARS + 1) : tomorrow;
@@ -77,7 +83,10 @@ final class CronEntry {
         return months.get(day.getMonthValue()) && (needsBothDays ? byMonth && byWeek : byMonth || byWeek);
     }
 
-    /** A skipped time is due when the clock changes. A repeated time is due once, unless the entry is due in every hour. */
+    /**
+     * Returns the instants for a local time. A skipped time is due when the clock changes. A repeated time is due once,
+     * unless the entry is due in every hour.
+     */
     private Stream<Instant> instants(LocalDateTime time, ZoneId zone) {
         ZoneOffsetTransition change = zone.getRules().getTransition(time);
         if (change == null) {

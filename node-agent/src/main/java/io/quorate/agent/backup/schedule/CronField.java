@@ -16,8 +16,8 @@ enum CronField {
     DAY_OF_WEEK("day of the week", 0, 7, List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat"));
 
     /**
-     * Stored settings can also contain what earlier versions accepted: a step alone, a name as the step, a plus sign, and surplus separators or
-     * parts of a range.
+     * Matches one list element. Stored settings can also contain what earlier versions accepted: a step alone, a name
+     * as the step, a plus sign, and surplus separators or parts of a range.
      */
     private static final Pattern ELEMENT =
             Pattern.compile("(?U)(?:\\*|(?=/)|(?<first>[+\\w]+)(?:-(?<last>[+\\w]+))?)(?:/(?<step>[+\\w]+)(?:/.*)?)?");
@@ -36,7 +36,11 @@ enum CronField {
         this.names = names;
     }
 
-    /** @throws IllegalArgumentException with the reason if the text is not valid for this field */
+    /**
+     * Returns the set of values that the text selects.
+     *
+     * @throws IllegalArgumentException with the reason if the text is not valid for this field
+     */
     BitSet parse(String text) {
         BitSet values = new BitSet();
         for (String element : text.toUpperCase(Locale.ROOT)

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** When something is to be done again and again, in the five fields of crontab(5). */
+/** A recurring schedule in the five-field format of crontab(5). */
 public final class Timetable {
     private static final int FIELDS = 5;
 
@@ -25,13 +25,13 @@ public final class Timetable {
     }
 
     /**
-     * Also accepts a schedule that is never due, because stored settings may contain one: see {@link #neverDue}.
+     * Parses a schedule. One that is never due is accepted, because stored settings may contain one: see
+     * {@link #neverDue}.
      *
-     * @throws IllegalArgumentException if it is none; the message is for people
+     * @throws IllegalArgumentException if the text is not a valid schedule, with a message for the operator
      */
     public static Timetable parse(String text) {
-        String expected = "'" + text
-                + "' is no time: expected the five fields of crontab, such as '0 2 * * *' for two o'clock each night";
+        String expected = "invalid schedule '" + text + "': expected five crontab fields, such as '0 2 * * *' for 02:00 every night";
         List<String> fields = List.of(text.strip().split("\\s+", -1));
         if (fields.size() != FIELDS) {
             throw new IllegalArgumentException(expected);
@@ -71,7 +71,7 @@ public final class Timetable {
         return refusals;
     }
 
-    /** The last time that it names, up to now; empty for one that never comes. */
+    /** Returns the latest scheduled time up to {@code now}, or empty if the schedule is never due. */
     public Optional<Instant> lastUntil(Instant now, ZoneId zone) {
         return entries.stream()
                 .flatMap(entry -> entry.lastUntil(now, zone).stream())

@@ -5,12 +5,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Where a view is taken from, and how good it is.
+ * Describes the node from which a view of the cluster was taken, and how reliable that view is.
  *
- * @param leader of the Raft group, as the node sees it
- * @param isCoordinating the node itself leads, and can propose
- * @param isConfirmed a majority has confirmed it just now
- * @param switchoverPendingFor for how long this node has seen the pending switchover; empty when there is none
+ * @param leader the Raft leader, as that node sees it
+ * @param isCoordinating true if that node is the Raft leader and can propose commands
+ * @param isConfirmed true if a majority has just confirmed the view
+ * @param switchoverPendingFor how long that node has seen the pending switchover; empty if there is none
  */
 public record AnswerSource(
         NodeId node,

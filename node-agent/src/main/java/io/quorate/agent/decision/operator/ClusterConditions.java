@@ -6,23 +6,23 @@ import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.PauseState;
 import java.util.Optional;
 
-/** What has to hold for any change that an operator wants of the servers. */
+/** The conditions that must hold for any operator request that changes the servers. */
 final class ClusterConditions {
     static final Conditions<ClusterView> ANY_CHANGE = Conditions.<ClusterView>of(Condition.single(
-                    "the cluster has been founded",
-                    view -> when(!view.state().isFounded(), "the cluster has not been founded yet")))
+                    "the cluster has been created",
+                    view -> when(!view.state().isFounded(), "the cluster has not been created yet")))
             .and(Condition.single(
-                    "nobody releases it", view -> view.state().release().map(ClusterRelease::words)))
+                    "the cluster is not being detached", view -> view.state().release().map(ClusterRelease::words)))
             .and(Condition.single(
-                    "it is not paused",
+                    "the cluster is not paused",
                     view -> when(
                             view.state().pause().kind() == PauseState.Kind.PAUSED,
-                            "the cluster is paused: resume it first")))
+                            "the cluster is paused: run 'clusterctl resume' first")))
             .and(Condition.single(
-                    "the last resume has ended",
+                    "the cluster is not still resuming",
                     view -> when(
                             view.state().pause().kind() == PauseState.Kind.RESUMING,
-                            "the cluster is still resuming: wait until that has ended")))
+                            "the cluster is still resuming: wait until the resume has completed")))
             .and(Condition.single(
                     "no switchover or failover is pending",
                     view -> view.state().switchover().map(Wording::pending)));

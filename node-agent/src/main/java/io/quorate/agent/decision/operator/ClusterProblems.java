@@ -23,9 +23,15 @@ import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Problems of the cluster as a whole: one method for each, in the order of the list. Pure. */
+/**
+ * Finds the problems of the cluster as a whole. There is one method per problem, in the order in which the problems are
+ * listed. This class has no side effects.
+ */
 final class ClusterProblems {
-    /** A switchover takes a few seconds; the coordinator gives one up after 45 s. */
+    /**
+     * A switchover that is pending for longer than this is reported. It normally takes a few seconds, and the
+     * coordinator cancels it after 45 s without progress.
+     */
     static final Duration LONG_PENDING = Duration.ofSeconds(20);
 
     private static final List<BiFunction<ClusterView, AnswerSource, Stream<Finding>>> RULES = List.of(
@@ -59,13 +65,13 @@ final class ClusterProblems {
             return when(
                     ProblemCode.NO_QUORUM,
                     true,
-                    "no coordinator: " + vantage.node() + " sees no majority of the voters");
+                    "no coordinator: " + vantage.node() + " cannot reach a majority of the voters");
         }
         boolean isUnconfirmed = vantage.isCoordinating() && !vantage.isConfirmed();
         return when(
                 ProblemCode.NO_QUORUM,
                 isUnconfirmed,
-                "coordinator " + vantage.node() + " did not reach a majority of the voters");
+                "the coordinator " + vantage.node() + " could not reach a majority of the voters");
     }
 
     private static Stream<Finding> released(ClusterView view, AnswerSource vantage) {
@@ -80,10 +86,10 @@ final class ClusterProblems {
 
     private static Finding detaching(ClusterView view, NodeId holder, String what) {
         Finding finding = Finding.ofCluster(ProblemCode.DETACHING, holder, what);
-        String wayBack = "'clusterctl detach --cancel' has the cluster go on";
+        String wayBack = "run 'clusterctl detach --cancel' to keep the cluster under Quorate";
         if (!view.isReachable(holder)) {
             return finding.withHint(Hint.of(
-                    "start the agent on " + holder + ", which has to stop PostgreSQL there; " + wayBack,
+                    "start the agent on " + holder + ", which must stop PostgreSQL there; or " + wayBack,
                     "clusterctl detach --cancel",
                     Hint.SHOW_AGENT_STATUS));
         }
@@ -101,7 +107,8 @@ final class ClusterProblems {
         Lease lease = state.lease().get();
         NodeId holder = lease.holder();
         if (vantage.leader().isEmpty()) {
-            // Here no lease ends and no promotion comes, however long one waits.
+            // Without a Raft leader, this node will never see the lease expire or a promotion, so waiting does not
+            // help.
             return Stream.of(Finding.ofCluster(
                     ProblemCode.PRIMARY_UNKNOWN,
                     vantage.node(),
@@ -151,7 +158,7 @@ final class ClusterProblems {
                 what + obstacle.map(each -> "; " + each.reason()).orElse(""));
         if (state.pause().holdsDecisions()) {
             return Stream.of(finding.withHint(
-                    Hint.of("clusterctl resume: nothing is granted while the cluster is paused", "clusterctl resume")));
+                    Hint.of("run 'clusterctl resume': the lease is not granted while the cluster is paused", "run 'clusterctl resume'")));
         }
         return Stream.of(obstacle.map(Obstacle::way)
                 .filter(way -> !way.equals(Hint.NONE))
@@ -177,15 +184,12 @@ final class ClusterProblems {
                 when(
                         ProblemCode.PAUSED,
                         true,
-                        "paused" + (by.isEmpty() ? "" : " by " + by) + ": no automatic action, no failover");
+                        "the cluster is paused" + (by.isEmpty() ? "" : " by " + by) + ": automatic actions, including failover, are disabled");
             case RESUMING ->
                 when(
                         ProblemCode.RESUMING,
                         true,
-                        "resuming: "
-                                + view.holder()
-                                        .map(holder -> holder + " has not armed its guard again yet")
-                                        .orElse("not finished yet"));
+                        "the cluster is resuming: " + view.holder().map(holder -> holder + " has not armed its guard again yet").orElse("the resume has not completed yet"));
         };
     }
 
@@ -224,7 +228,7 @@ final class ClusterProblems {
         return when(
                 ProblemCode.SYSTEM_IDENTIFIERS_DIFFER,
                 systems.size() > 1,
-                "the nodes bring data of different database systems: " + Wording.list(systems));
+                "the nodes have existing data directories with different system identifiers: " + Wording.list(systems));
     }
 
     private static Stream<Finding> evenVoters(ClusterView view, AnswerSource vantage) {
@@ -232,18 +236,16 @@ final class ClusterProblems {
         return when(
                 ProblemCode.EVEN_VOTER_COUNT,
                 voters > 0 && voters % 2 == 0,
-                voters + " voters: an even number bears no more failures than " + (voters - 1));
+                "the cluster has an even number of voters: " + voters + " voters tolerate no more failures than " + (voters - 1));
     }
 
-    /** Some know a later format of the log than others. */
+    /** Reports agents that do not support the Raft log format that other agents support. */
     private static Stream<Finding> oldAgents(ClusterView view, AnswerSource vantage) {
         List<NodeId> old = FormatPlan.waitsFor(view.state(), view.statuses());
         return when(
                 ProblemCode.AGENT_OUTDATED,
                 !old.isEmpty(),
-                "the cluster goes on with format " + view.state().formatVersion() + " of its log: the agent of "
-                        + Wording.list(old) + " is not known to understand format "
-                        + (view.state().formatVersion() + 1));
+                "the cluster still uses Raft log format " + view.state().formatVersion() + ", because the agent on " + Wording.list(old) + " is not known to support format " + (view.state().formatVersion() + 1));
     }
 
     private static Stream<Finding> when(ProblemCode code, boolean isSo, String what) {

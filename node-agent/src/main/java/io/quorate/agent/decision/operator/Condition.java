@@ -5,19 +5,22 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * One thing that has to hold before operators get what they ask for.
+ * One condition that must hold before an operator's request is accepted.
  *
- * @param sentence as rules.md prints it
- * @param refusals what speaks against it, each a sentence for the operator; empty when it holds
+ * @param sentence the description that rules.md prints
+ * @param refusals returns the messages that explain why the condition fails; the list is empty if it holds
  */
 record Condition<Q>(String sentence, Function<Q, List<String>> refusals) {
-    /** With one sentence at most. */
+    /** Returns a condition that produces at most one message. */
     static <Q> Condition<Q> single(String sentence, Function<Q, Optional<String>> refusal) {
         return new Condition<>(sentence, asked -> refusal.apply(asked).stream().toList());
     }
 
-    /** The command itself is refused, when it is applied or tried. */
+    /**
+     * Returns a condition that is only documented here. Another component enforces it when the command is applied or
+     * validated.
+     */
     static <Q> Condition<Q> judgedBy(String judge, String sentence) {
-        return new Condition<>(sentence + " (judged by " + judge + ")", asked -> List.of());
+        return new Condition<>(sentence + " (checked by " + judge + ")", asked -> List.of());
     }
 }

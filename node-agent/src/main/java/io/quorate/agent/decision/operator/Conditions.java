@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * All conditions of one rule, in steps. What speaks against a request is told together for one step; later steps are looked at when
- * nothing has been found before.
+ * The conditions of one operator rule, grouped into steps. All failures of one step are reported together, and a later
+ * step is evaluated only if the earlier steps have passed.
  *
- * @param <Q> what is asked for, with the view of the cluster that it is judged by
+ * @param <Q> the request, together with the view of the cluster against which it is checked
  */
 final class Conditions<Q> {
     private final List<List<Condition<Q>>> steps;
@@ -21,7 +21,7 @@ final class Conditions<Q> {
         return new Conditions<>(List.of(List.of(first)));
     }
 
-    /** One more in the last step. */
+    /** Returns a copy with the condition added to the last step. */
     Conditions<Q> and(Condition<Q> next) {
         List<List<Condition<Q>>> all = new ArrayList<>(steps);
         List<Condition<Q>> last = new ArrayList<>(all.remove(all.size() - 1));
@@ -30,14 +30,14 @@ final class Conditions<Q> {
         return new Conditions<>(all);
     }
 
-    /** In a step of its own. */
+    /** Returns a copy with the condition added as a new step. */
     Conditions<Q> then(Condition<Q> next) {
         List<List<Condition<Q>>> all = new ArrayList<>(steps);
         all.add(List.of(next));
         return new Conditions<>(all);
     }
 
-    /** The same about a part of something larger. */
+    /** Adapts these conditions to a larger request type, from which {@code part} extracts the value to check. */
     <R> Conditions<R> within(Function<R, Q> part) {
         return new Conditions<>(steps.stream()
                 .map(step -> step.stream()
@@ -47,7 +47,7 @@ final class Conditions<Q> {
                 .toList());
     }
 
-    /** Of the first step that finds something; empty when all conditions hold. */
+    /** Returns the messages of the first step that fails, or an empty list if all conditions hold. */
     List<String> refusals(Q asked) {
         return steps.stream()
                 .map(step -> step.stream()

@@ -11,13 +11,17 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Chooses the standby to which a primary without disk space switches over. Standbys usually fill up together with the primary, so only one
- * without any warning about its disks qualifies. That also keeps the role from moving back and forth. Pure.
+ * Chooses the standby to which a primary that is out of disk space switches over. Standbys usually fill up together
+ * with the primary, so only a standby without any disk warning qualifies. This also keeps the primary role from moving
+ * back and forth. This class has no side effects.
  */
 public final class DiskSwitchover {
     private DiskSwitchover() {}
 
-    /** Returns nothing unless this node is the primary, is out of disk space, and an operator's switchover would be accepted. */
+    /**
+     * Returns the switchover target. The result is empty unless this node is the primary, is out of disk space, and an
+     * operator's switchover to the target would be accepted.
+     */
     public static Optional<NodeId> target(ClusterView view, NodeId self) {
         boolean isNeeded = view.primary().equals(Optional.of(self))
                 && health(view, self).filter(HealthReport::isOutOfSpace).isPresent();
@@ -27,7 +31,8 @@ public final class DiskSwitchover {
         return view.dataMembersBut(Optional.of(self)).stream()
                 .sorted(Comparator.comparing(Member::priority).reversed().thenComparing(Member::id))
                 .map(Member::id)
-                // An agent of an earlier version sends no report, and its data volume may be just as full.
+                // Require a health report. An agent of an earlier version sends none, and its data volume may be just
+                // as full.
                 .filter(node -> health(view, node).filter(DiskSwitchover::isFit).isPresent())
                 .filter(node -> SwitchoverPreflight.check(view, Optional.of(node)) instanceof Preflight.Ready)
                 .findFirst();

@@ -8,25 +8,31 @@ import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
 
-/** Rule O02: whether a node that an operator names may become primary without the old primary's consent. */
+/**
+ * Implements rule O02, which checks whether an operator may fail over to a node without the cooperation of the old
+ * primary.
+ */
 public final class FailoverPreflight {
     private static final Conditions<Target> TARGET = ClusterConditions.ANY_CHANGE
             .<Target>within(Target::view)
             .and(Condition.single(
                     "the target does not hold the lease",
-                    target -> ClusterConditions.when(holdsLease(target), target.node() + " holds the lease already")))
-            .and(Condition.single("the holder of the lease is not a healthy primary", FailoverPreflight::healthy))
+                    target -> ClusterConditions.when(holdsLease(target), target.node() + " already holds the lease")))
+            .and(Condition.single("the lease holder is not a healthy primary", FailoverPreflight::healthy))
             .and(Target.IS_NOT_LEAVING)
             .and(new Condition<>(
-                    "the target could promote: it has a PostgreSQL with this cluster's data, answers, replays its WAL, and its agent has"
-                            + " no objection; its priority and what it lacks do not matter",
+                    "the target can be promoted: it runs PostgreSQL with this cluster's data, is reachable and replays WAL, and its agent reports no obstacle; its priority and any missing WAL are ignored",
                     target -> target.obstacles(obstacle -> !obstacle.isWaivable() && !holdsLease(target))));
 
     static final List<Conditions<?>> CONDITIONS = List.of(TARGET);
 
     private FailoverPreflight() {}
 
-    /** @param target a member */
+    /**
+     * Checks a manual failover to the given node.
+     *
+     * @param target a cluster member
+     */
     public static Preflight check(ClusterView view, NodeId target) {
         List<String> refusals = TARGET.refusals(Target.of(view, target));
         return refusals.isEmpty()
@@ -42,7 +48,7 @@ public final class FailoverPreflight {
         return target.view()
                 .holder()
                 .filter(holder -> !holdsLease(target) && isHealthy(target.view(), holder))
-                .map(holder -> holder + " is primary and healthy: use switchover, which loses nothing");
+                .map(holder -> holder + " is a healthy primary: use a switchover instead, which loses no data");
     }
 
     private static boolean isHealthy(ClusterView view, NodeId holder) {
@@ -53,12 +59,12 @@ public final class FailoverPreflight {
 
     private static List<String> findings(ClusterView view, NodeId target) {
         String old = view.holder()
-                .map(node -> node + " holds the lease and is not a healthy primary: its lease has to end first")
-                .orElse("nobody holds the lease");
+                .map(node -> node + " holds the lease but is not a healthy primary: its lease must end first")
+                .orElse("no node holds the lease");
         String position = view.fresh(target)
                 .flatMap(NodeStatus::lsn)
                 .map(lsn -> "its WAL ends at " + lsn)
-                .orElse("where its WAL ends is not known");
-        return List.of(old, target + " reports; " + position, "writes that only another node holds are given up");
+                .orElse("its WAL position is unknown");
+        return List.of(old, target + " is reachable; " + position, "writes that exist only on another node will be lost");
     }
 }

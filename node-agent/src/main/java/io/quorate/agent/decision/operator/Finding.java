@@ -7,7 +7,10 @@ import io.quorate.common.Remark;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
-/** A problem that an operator should know of, and what to do about it. Without a node it concerns the cluster. */
+/**
+ * A problem that an operator should know about, with a hint on how to fix it. A problem without a node concerns the
+ * whole cluster.
+ */
 public record Finding(Harm harm, Optional<NodeId> node, String code, String what, Hint hint) {
     static Finding ofCluster(ProblemCode code, String what) {
         return new Finding(code.harm(), Optional.empty(), code.id(), what, code.hint(""));

@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Whether enough standbys are left when a member has another part to play. Pure. */
+/** Checks that enough synchronous standbys remain after a change to a member. This class has no side effects. */
 public final class MemberPreflight {
     private MemberPreflight() {}
 
-    /** A sentence for the operator; empty when nothing speaks against it, or it changes nothing of the kind. */
+    /**
+     * Returns a message for the operator if the change leaves too few synchronous standbys. Returns empty if enough
+     * remain, or if the change does not affect them.
+     */
     public static Optional<String> check(ClusterView view, Member.Change change) {
         ClusterState state = view.state();
         List<Member> before = List.copyOf(state.members().values());
@@ -28,19 +31,18 @@ public final class MemberPreflight {
         int acknowledgements = state.settings().acknowledgements();
         Predicate<Member> mayAcknowledge = member -> member.isData() && member.mayAcknowledge();
         if (count(after, mayAcknowledge) <= acknowledgements) {
-            return Optional.of("writes need " + acknowledgements + " standbys whoever is primary, and only "
-                    + Wording.list(names(after, mayAcknowledge)) + " could ever be one: " + consequence(state));
+            return Optional.of("every primary needs " + acknowledgements + " synchronous standby(s), but only " + Wording.list(names(after, mayAcknowledge)) + " would remain eligible: " + consequence(state));
         }
         Predicate<Member> isThere = member -> member.isWaitedFor() && view.streamsFromPrimary(member.id());
         return view.primary().equals(Optional.of(change.node())) || count(after, isThere) >= acknowledgements
                 ? Optional.empty()
-                : Optional.of("without " + change.node() + " too few standbys stream: " + consequence(state));
+                : Optional.of("too few standbys would be streaming without " + change.node() + ": " + consequence(state));
     }
 
     private static String consequence(ClusterState state) {
         return state.settings().durability() == Durability.STRICT
-                ? "writes would wait"
-                : "no other node could take over by itself";
+                ? "writes would block"
+                : "automatic failover would not be possible";
     }
 
     private static long count(List<Member> members, Predicate<Member> isOne) {

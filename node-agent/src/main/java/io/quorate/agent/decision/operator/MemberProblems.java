@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Problems of single members: one method for each. Of a node that does not report nothing else is said. Pure. */
+/**
+ * Finds the problems of individual members, with one method per problem. For an unreachable node, no other problem is
+ * reported. This class has no side effects.
+ */
 final class MemberProblems {
     private interface Rule {
         Stream<Finding> find(ClusterView view, Member member, NodeStatus status);
@@ -45,7 +48,7 @@ final class MemberProblems {
 
     private static Stream<Finding> of(ClusterView view, Member member) {
         if (member.isMaintenanceAsked()) {
-            // What its server does meanwhile is what the operator does.
+            // Report no other problems, because the operator controls the server during maintenance.
             return Stream.of(maintenance(view, member));
         }
         Optional<NodeStatus> status = view.fresh(member.id());
@@ -60,19 +63,19 @@ final class MemberProblems {
                 ? Finding.of(
                         member.id(),
                         ProblemCode.MAINTENANCE,
-                        "is in maintenance: nobody looks after its PostgreSQL but you")
+                        "the node is in maintenance mode: Quorate does not manage its PostgreSQL server")
                 : Finding.of(
                         member.id(),
                         ProblemCode.MAINTENANCE_PENDING,
-                        "is to go into maintenance, and writes or the next election still need it");
+                        "maintenance mode was requested, but writes or the next election still depend on this node");
     }
 
     private static Finding unreachable(ClusterView view, Member member) {
         String what = view.seen(member.id())
-                .map(seen -> "has not reported for " + Wording.seconds(seen.age()))
-                .orElse("has not reported yet");
+                .map(seen -> "the agent has not reported its status for " + Wording.seconds(seen.age()))
+                .orElse("the agent has not reported its status yet");
         return Finding.of(member.id(), ProblemCode.NODE_UNREACHABLE, what)
-                .withAdvice("check its host, its agent, and the network to its address " + member.apiAddress());
+                .withAdvice("check its host, its agent, and the network connection to " + member.apiAddress());
     }
 
     private static Stream<Finding> primaryWithoutLease(ClusterView view, Member member, NodeStatus status) {
@@ -81,22 +84,20 @@ final class MemberProblems {
                 status.role() == NodeRole.PRIMARY && !isHolder && status.state() == NodeState.RUNNING,
                 member,
                 ProblemCode.PRIMARY_WITHOUT_LEASE,
-                "says that it is primary and does not hold the lease");
+                "the node reports that it is primary, but it does not hold the lease");
     }
 
     private static Stream<Finding> otherSystem(ClusterView view, Member member, NodeStatus status) {
         Optional<Long> cluster = view.state().systemIdentifier();
         Optional<Long> own = status.systemIdentifier();
         if (own.filter(view.state().formerSystems()::contains).isPresent()) {
-            return when(true, member, ProblemCode.DATA_REPLACED, "has data that the cluster has replaced");
+            return when(true, member, ProblemCode.DATA_REPLACED, "the data directory is obsolete, because the cluster's data was replaced by an upgrade or restore");
         }
         return when(
                 cluster.isPresent() && own.isPresent() && !own.equals(cluster),
                 member,
                 ProblemCode.DATA_FOREIGN,
-                "its data belong to another database system: "
-                        + own.map(Long::toUnsignedString).orElse("") + ", the cluster's is "
-                        + cluster.map(Long::toUnsignedString).orElse(""));
+                "the data directory belongs to another cluster: its system identifier is " + own.map(Long::toUnsignedString).orElse("") + ", but the cluster's is " + cluster.map(Long::toUnsignedString).orElse(""));
     }
 
     private static Stream<Finding> guardIsDown(ClusterView view, Member member, NodeStatus status) {
@@ -105,7 +106,7 @@ final class MemberProblems {
                 isHolder && !status.guardAlive() && !view.state().pause().holdsDecisions(),
                 member,
                 ProblemCode.GUARD_DOWN,
-                "holds the lease and its guard does not run");
+                "the node holds the lease, but its guard is not running");
     }
 
     private static Stream<Finding> doesNotStream(ClusterView view, Member member, NodeStatus status) {
@@ -120,8 +121,7 @@ final class MemberProblems {
                 !status.upstream().equals(primary),
                 member,
                 ProblemCode.WRONG_UPSTREAM,
-                "streams from " + status.upstream().map(NodeId::name).orElse("a node that it does not name")
-                        + ", not from the primary " + primary.get());
+                "the standby is streaming from " + status.upstream().map(NodeId::name).orElse("an unknown node") + " instead of the primary " + primary.get());
     }
 
     private static Finding notStreaming(NodeId node, NodeStatus status) {
@@ -144,13 +144,15 @@ final class MemberProblems {
                         .orElse("");
     }
 
-    /** Nothing has failed, as far as its agent and its PostgreSQL tell. */
+    /**
+     * Returns the hint for a standby that is not streaming although neither its agent nor PostgreSQL reports a failure.
+     */
     private static Hint remedyWhile(NodeStatus status) {
         return switch (status.state()) {
-            case CLONING, REWINDING -> Hint.of("wait: it is on its way back");
+            case CLONING, REWINDING -> Hint.of("wait: the standby is rejoining the cluster");
             case STARTING, CATCHING_UP, FENCED, STREAMING ->
                 Hint.of(
-                        "wait: it is on its way back; if it stays so, the log of its PostgreSQL says what it waits for");
+                        "wait: the standby is rejoining the cluster; if this persists, the PostgreSQL server log shows what it is waiting for");
             case RUNNING, STOPPED ->
                 ProblemCode.NOT_STREAMING.hint(status.node().name());
         };
@@ -162,12 +164,12 @@ final class MemberProblems {
                 .map(lag -> Finding.of(
                         member.id(),
                         ProblemCode.REPLICATION_LAG,
-                        "lags " + lag + " bytes: an automatic failover would give up at most " + allowed));
+                        "the replication lag is " + lag + " bytes, but an automatic failover may lose at most " + allowed + " bytes"));
     }
 
     private static Stream<Finding> replayIsPaused(ClusterView view, Member member, NodeStatus status) {
         return when(
-                status.replayPaused(), member, ProblemCode.REPLAY_PAUSED, "its replay is paused: it cannot take over");
+                status.replayPaused(), member, ProblemCode.REPLAY_PAUSED, "WAL replay is paused, so this standby cannot take over");
     }
 
     private static Stream<Finding> replayIsDelayed(ClusterView view, Member member, NodeStatus status) {
@@ -186,7 +188,10 @@ final class MemberProblems {
                         member.id(), ProblemCode.NOT_ELECTABLE, LegacyText.CANNOT_TAKE_OVER + reason.text()));
     }
 
-    /** Why such a node must not be chosen is told once, with what follows from it. */
+    /**
+     * Returns true for a data node that does not hold the lease. If such a node cannot be elected, the reason is
+     * reported only once, as "cannot take over".
+     */
     private static boolean isPossibleSuccessor(ClusterView view, Member member) {
         return member.isData() && !view.holder().equals(Optional.of(member.id()));
     }
@@ -202,7 +207,7 @@ final class MemberProblems {
                                 : Harm.NODE));
     }
 
-    /** Where it does not explain why the node does not stream. */
+    /** Reports the node's last failure, unless another problem already gives it as the cause. */
     private static Stream<Finding> lastFailure(ClusterView view, Member member, NodeStatus status) {
         boolean isHolder = view.holder().filter(member.id()::equals).isPresent();
         boolean isTold = view.primary().isEmpty()
@@ -216,7 +221,11 @@ final class MemberProblems {
                         : Finding.of(member.id(), why).withHint(Remedies.of(member.id(), why.text())));
     }
 
-    /** What a node gave up when it rejoined: nobody was told that it was written, unless writes are acknowledged before any standby has them. */
+    /**
+     * Reports the node's notes, such as WAL that it discarded when it rejoined. Discarded WAL is normally harmless
+     * because it was never acknowledged, so it counts as a problem only with async durability or after a promotion that
+     * lost WAL.
+     */
     private static Stream<Finding> notes(ClusterView view, Member member, NodeStatus status) {
         boolean mayMatter = view.state().settings().durability() == Durability.ASYNC
                 || view.state().history().stream().anyMatch(promotion -> promotion.lostBytes() > 0);

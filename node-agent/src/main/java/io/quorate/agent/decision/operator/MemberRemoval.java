@@ -10,31 +10,33 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Rule O05: whether a member may leave, for good or for another one in its place.
+ * Implements rule O05, which checks whether a member may be removed or replaced.
  *
- * @param self who is asked, and counts as answering
- * @param successor who comes instead; the same name where it returns with empty disks
+ * @param self the node that handles the request, which counts as reachable
+ * @param successor the node that replaces the member; it has the same name if the member returns with empty disks
  */
 public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional<NodeId> successor) {
     private static final Conditions<MemberRemoval> MEMBER = Conditions.<MemberRemoval>of(Condition.single(
-                    "a node that returns with empty disks does not answer now",
+                    "a node that is replaced under its own name is not reachable",
                     removal -> when(
                             removal.successor.equals(Optional.of(removal.node))
                                     && removal.view.isReachable(removal.node),
-                            removal.node
-                                    + " answers: a node that has lost nothing is not replaced; else stop its agent")))
-            .then(Condition.single("those who stay and answer are a majority", MemberRemoval::majority))
+                            removal.node + " is still reachable: only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
+            .then(Condition.single("the remaining members that are reachable form a majority", MemberRemoval::majority))
             .then(Condition.judgedBy(
-                    "the log", "who leaves does not hold the lease, and no election needs its promise"));
+                    "the Raft log", "the removed member does not hold the lease, and no election needs its promise"));
 
     static final List<Conditions<?>> CONDITIONS = List.of(MEMBER);
 
-    /** Each a sentence for the operator. */
+    /** Returns the reasons for rejecting the removal, as messages for the operator. */
     public List<String> refusals() {
         return MEMBER.refusals(this);
     }
 
-    /** Those that stay have to decide on it by themselves, and on all that comes after. */
+    /**
+     * Checks that a majority of the remaining members is reachable, because they must commit this change and all later
+     * ones by themselves.
+     */
     private Optional<String> majority() {
         Set<NodeId> staying = new TreeSet<>(view.state().members().keySet());
         staying.remove(node);
@@ -42,6 +44,6 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
         silent.removeIf(other -> other.equals(self) || view.isReachable(other));
         return when(
                 2 * (staying.size() - silent.size()) <= staying.size(),
-                "without " + node + " there would be no majority: of " + staying + " do not answer " + silent);
+                "there would be no majority without " + node + ": of the remaining members " + staying + ", these are unreachable: " + silent);
     }
 }

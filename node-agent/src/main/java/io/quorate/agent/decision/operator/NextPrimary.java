@@ -21,10 +21,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Whether a node would be chosen if the present primary were lost now; while nobody holds the lease, whether it is chosen now. The
- * coordinator's own judgement ({@link Candidacy}) in sentences for operators. Pure.
+ * Explains whether a node would be elected if the current primary failed now or, while no node holds the lease, whether
+ * it is being elected. It presents the coordinator's own evaluation ({@link Candidacy}) as messages for operators. This
+ * class has no side effects.
  *
- * @param reasons at least one sentence
+ * @param reasons at least one message
  */
 public record NextPrimary(boolean isIt, List<String> reasons) {
     public NextPrimary {
@@ -32,19 +33,19 @@ public record NextPrimary(boolean isIt, List<String> reasons) {
     }
 
     public static NextPrimary of(ClusterView view, NodeId node) {
-        Member member = Objects.requireNonNull(view.state().members().get(node), "node is a member");
+        Member member = Objects.requireNonNull(view.state().members().get(node), "the node is not a cluster member");
         if (view.primary().filter(node::equals).isPresent()) {
-            return no(List.of(node + " is the primary now"));
+            return no(List.of(node + " is the current primary"));
         }
         if (view.holder().filter(node::equals).isPresent()) {
-            return no(List.of(node + " holds the lease now"));
+            return no(List.of(node + " currently holds the lease"));
         }
         if (view.state().release().isPresent()) {
-            return no(List.of(view.state().release().get().words() + "; nobody else is given the lease"));
+            return no(List.of(view.state().release().get().words() + "; the lease is not granted to any other node"));
         }
         Set<String> obstacles = new LinkedHashSet<>();
         if (view.state().pause().holdsDecisions()) {
-            obstacles.add("the cluster is paused or resuming: nothing is granted until that has ended");
+            obstacles.add("the cluster is paused or resuming: the lease is not granted until it is running again");
         }
         if (!member.isData()) {
             obstacles.add(Eligibility.witness(node).sentence());
@@ -62,7 +63,7 @@ public record NextPrimary(boolean isIt, List<String> reasons) {
         Optional<Promise> chosen = choice.chosen();
         boolean isIt = chosen.filter(best -> best.node().equals(node)).isPresent();
         if (isIt && obstacles.isEmpty()) {
-            return new NextPrimary(true, List.of(node + " would be chosen" + why(view, candidacy, member)));
+            return new NextPrimary(true, List.of(node + " would be elected" + why(view, candidacy, member)));
         }
         if (candidacy.named().isPresent() || !candidacy.candidates().isEmpty()) {
             choice.obstacle().map(Obstacle::sentence).ifPresent(obstacles::add);
@@ -88,7 +89,7 @@ public record NextPrimary(boolean isIt, List<String> reasons) {
         return new NextPrimary(false, all);
     }
 
-    /** Before there has been any primary. */
+    /** Explains the choice of the first primary, for a cluster that has never had one. */
     private static NextPrimary first(ClusterView view, NodeId node) {
         Optional<ClusterAction> action = FirstPrimary.choose(Candidacy.vacancy(view));
         if (action.isPresent()
@@ -97,7 +98,7 @@ public record NextPrimary(boolean isIt, List<String> reasons) {
             boolean isIt = grant.holder().equals(node);
             return new NextPrimary(
                     isIt,
-                    List.of(grant.holder() + " would be " + (isIt ? "chosen: " : "preferred: ") + grant.reason()));
+                    List.of(grant.holder() + " would be " + (isIt ? "elected: " : "preferred: ") + grant.reason()));
         }
         return no(List.of(
                 action.isPresent() && action.get() instanceof ClusterAction.Wait wait
@@ -107,16 +108,16 @@ public record NextPrimary(boolean isIt, List<String> reasons) {
 
     private static String why(ClusterView view, Candidacy candidacy, Member member) {
         if (candidacy.named().isPresent()) {
-            return ": an operator named it";
+            return ": an operator requested a failover to it";
         }
         if (view.state().lease().isEmpty()) {
-            return ": no other candidate goes before it";
+            return ": no other candidate ranks higher";
         }
         if (view.streamsFromPrimary(member.id())) {
-            return ": it streams, and has priority " + member.priority();
+            return ": it is streaming and has priority " + member.priority();
         }
         return candidacy.candidates().size() == 1
-                ? ": nobody else can be, though it does not stream"
-                : ": no other candidate goes before it, though it does not stream";
+                ? ": it is not streaming, but it is the only candidate"
+                : ": it is not streaming, but no other candidate ranks higher";
     }
 }

@@ -2,26 +2,29 @@ package io.quorate.agent.decision.operator;
 
 import java.util.List;
 
-/** What an operator may ask for only under conditions. Who is refused finds the rule and what it met in the cluster's log of decisions. */
+/**
+ * The operator requests that are accepted only under certain conditions. When a request is rejected, the event log
+ * records the rule and the conditions that failed.
+ */
 public enum OperatorRule {
-    SWITCHOVER("O01", "a switchover", "needs a primary that answers, and a standby that can take over at once"),
+    SWITCHOVER("O01", "a switchover", "requires a reachable primary, and a standby that can take over immediately"),
     FAILOVER(
             "O02",
             "a failover",
-            "needs a node that answers and has the cluster's data, and a primary that is not well"),
-    RESTART("O03", "a restart of PostgreSQL", "needs a cluster whose writes and choices can do without it meanwhile"),
-    REINIT("O04", "a new clone", "needs a primary that has every write, and another copy meanwhile"),
-    MEMBERS("O05", "other members", "need a majority of those that stay, and no promise of who leaves"),
-    SETTINGS("O06", "other settings", "need the version that they were made from, and a server that tries them"),
-    PAUSE("O07", "a pause or a resume", "needs a cluster that is not in it already"),
-    RELEASE("O08", "a release of the cluster", "needs a primary that has every write, and nobody who is joining"),
+            "requires a reachable target that has the cluster's data, and a primary that is not healthy"),
+    RESTART("O03", "a restart of PostgreSQL", "requires that writes and elections do not depend on the server while it is down"),
+    REINIT("O04", "a rebuild of a standby", "requires a primary that has every write, and another copy of the data during the rebuild"),
+    MEMBERS("O05", "a membership change", "requires a majority of the remaining members, and that no election needs the removed member's promise"),
+    SETTINGS("O06", "a settings change", "requires that it is based on the current settings version, and that a server validates it"),
+    PAUSE("O07", "a pause or a resume", "requires that the cluster is not already in the requested state"),
+    RELEASE("O08", "a detach of the cluster", "requires a primary that has every write, and that no member is still joining"),
     UPGRADE(
             "O09",
             "a restore or a change of the major version",
-            "needs a primary that has every write, and agents that all know how");
+            "requires a primary that has every write, and that all agents support the operation");
 
     private static final Conditions<Object> STATE = Conditions.of(
-            Condition.judgedBy("the log", "the cluster is not in that state already, and no switchover is pending"));
+            Condition.judgedBy("the Raft log", "the cluster is not already in the requested state, and no switchover is pending"));
 
     private final String id;
     private final String subject;
@@ -33,12 +36,12 @@ public enum OperatorRule {
         this.need = need;
     }
 
-    /** As in rules.md. */
+    /** Returns the rule's ID as listed in rules.md. */
     public String id() {
         return id;
     }
 
-    /** What is asked for, as in "refuses a switchover". */
+    /** Returns the request as a noun phrase, such as "a switchover". */
     public String subject() {
         return subject;
     }
@@ -47,7 +50,7 @@ public enum OperatorRule {
         return subject + " " + need;
     }
 
-    /** Each in a sentence, in the order in which they are looked at. */
+    /** Returns the descriptions of the rule's conditions, in evaluation order. */
     public List<String> conditions() {
         List<Conditions<?>> parts = switch (this) {
             case SWITCHOVER -> SwitchoverPreflight.CONDITIONS;

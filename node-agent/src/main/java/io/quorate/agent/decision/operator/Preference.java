@@ -8,7 +8,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.Objects;
 
-/** Why one candidate goes before another, in a sentence for operators. */
+/** Explains to operators why one candidate ranks higher than another. */
 record Preference(ClusterView view, Candidacy candidacy) {
     String of(Promise best, Member member) {
         Promise own = candidacy.promise(member.id()).orElseThrow();
@@ -17,18 +17,16 @@ record Preference(ClusterView view, Candidacy candidacy) {
         }
         NodeId chosen = best.node();
         if (candidacy.isLastResort(member.id()) && !candidacy.isLastResort(chosen)) {
-            return chosen + " would be preferred: " + member.id() + " is taken only where nobody else can be";
+            return chosen + " would be preferred: " + member.id() + " is elected only if no other node can be";
         }
         if (candidacy.state().walHistory().compare(best.position(), own.position()) > 0) {
-            return chosen + " would be preferred: it holds more WAL than " + member.id()
-                    + (view.streamsFromPrimary(member.id()) ? "" : ", which does not stream");
+            return chosen + " would be preferred: it has more WAL than " + member.id() + (view.streamsFromPrimary(member.id()) ? "" : ", which is not streaming");
         }
         int priority =
                 Objects.requireNonNull(view.state().members().get(chosen)).priority();
         String reason = priority > member.priority()
-                ? "its priority is " + priority + ", that of " + member.id() + " is " + member.priority()
-                : "both have priority " + priority + ", and its name comes first";
-        return chosen + " would be preferred: " + reason
-                + (view.state().lease().isEmpty() ? "" : "; if one of them holds more WAL by then, that one is chosen");
+                ? "it has priority " + priority + ", and " + member.id() + " has priority " + member.priority()
+                : "both nodes have priority " + priority + ", and its name sorts first";
+        return chosen + " would be preferred: " + reason + (view.state().lease().isEmpty() ? "" : "; if one of the two has more WAL at the time of the election, that node is elected");
     }
 }

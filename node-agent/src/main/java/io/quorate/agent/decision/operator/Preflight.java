@@ -4,14 +4,14 @@ import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
 
-/** What a look before a change of the primary comes to. */
+/** The result of the checks that run before a switchover or failover. */
 public sealed interface Preflight {
 
     /**
-     * Nothing speaks against it.
+     * All checks have passed.
      *
-     * @param from the present holder of the lease, if any
-     * @param findings what it was judged by, for the operator
+     * @param from the current lease holder, if any
+     * @param findings the facts on which the result is based, for the operator
      */
     record Ready(Optional<NodeId> from, NodeId to, List<String> findings) implements Preflight {
         public Ready {
@@ -19,7 +19,11 @@ public sealed interface Preflight {
         }
     }
 
-    /** @param reasons at least one, each a sentence for the operator */
+    /**
+     * At least one check has failed.
+     *
+     * @param reasons at least one message for the operator
+     */
     record Refused(List<String> reasons) implements Preflight {
         public Refused {
             reasons = List.copyOf(reasons);

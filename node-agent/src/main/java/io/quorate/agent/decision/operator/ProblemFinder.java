@@ -5,7 +5,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lists what is wrong, the most harmful first; of two alike that of the cluster goes before that of a node. Pure. */
+/**
+ * Lists the current problems, most severe first. At equal severity, a problem of the cluster comes before a problem of
+ * a node. This class has no side effects.
+ */
 public final class ProblemFinder {
     private ProblemFinder() {}
 

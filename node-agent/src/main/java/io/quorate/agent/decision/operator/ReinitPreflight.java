@@ -10,41 +10,40 @@ import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
 
-/** Rule O04: whether a node may give up its data for a new clone of the primary's. */
+/** Implements rule O04, which checks whether a node may replace its data with a new clone of the primary. */
 public final class ReinitPreflight {
     private static final Conditions<Server> DATA = Server.CONDITIONS
             .then(
                     Condition.single(
-                            "it is not the primary",
+                            "the node is not the primary",
                             server -> when(
                                     server.isHolder(),
-                                    server.node()
-                                            + " is the primary: its data is what the others are cloned from; switch over first")))
+                                    server.node() + " is the primary, from which the other nodes are cloned: switch over to another node first")))
             .then(Condition.single(
-                    "the primary has every write: it answers, and its epoch is established",
+                    "the primary has every write: it is reachable, and its epoch is established",
                     server -> when(
                             server.view().primary().isEmpty()
                                     || server.view().state().established().isEmpty(),
-                            "no primary is known to have every write: the data of " + server.node()
-                                    + " may be needed")));
+                            "no primary is known to have every write, so the data of " + server.node() + " may still be needed")));
 
     private static final Conditions<Server> COPIES = Conditions.<Server>of(Condition.single(
-                    "with `strict`, enough other standbys are left for the next write (else `--last-copy`)",
+                    "with `strict` durability, enough other standbys remain to acknowledge writes (override: `--last-copy`)",
                     ReinitPreflight::writes))
             .then(Condition.single(
-                    "another standby has a copy, if this one has (else `--last-copy`)",
+                    "if this standby has a current copy of the data, another standby has one too (override: `--last-copy`)",
                     server -> when(
                             others(server).isEmpty() && server.view().streamsFromPrimary(server.node()),
-                            "until " + server.node()
-                                    + " is back only the primary would have a copy: --last-copy accepts that")));
+                            "the primary would have the only copy of the data until " + server.node() + " is rebuilt: use --last-copy to proceed anyway")));
 
     static final List<Conditions<?>> CONDITIONS = List.of(DATA, COPIES);
 
     private ReinitPreflight() {}
 
     /**
-     * @param mayBeLastCopy also the only standby that has a copy
-     * @return what speaks against it, each a sentence for the operator
+     * Checks whether the node may be rebuilt.
+     *
+     * @param mayBeLastCopy true to allow rebuilding even the only standby that has a copy of the data
+     * @return the reasons for rejecting the request, as messages for the operator
      */
     public static List<String> check(ClusterView view, NodeId node, boolean mayBeLastCopy) {
         Server server = new Server(view, node);
@@ -57,7 +56,7 @@ public final class ReinitPreflight {
         int needed = server.view().state().settings().acknowledgements();
         return when(
                 isStrict && others(server).size() < needed,
-                "writes would wait until " + server.node() + " is back (durability strict): --last-copy accepts that");
+                "writes would block until " + server.node() + " is rebuilt (durability strict): use --last-copy to proceed anyway");
     }
 
     private static List<NodeId> others(Server server) {
@@ -69,7 +68,10 @@ public final class ReinitPreflight {
                 .toList();
     }
 
-    /** One that was asked for the same a moment ago still streams. */
+    /**
+     * Returns true if the node is streaming and is not about to be rebuilt. A standby whose rebuild was just requested
+     * still streams for a moment.
+     */
     private static boolean keepsItsData(ClusterView view, NodeId node) {
         return view.streamsFromPrimary(node)
                 && view.fresh(node).filter(NodeStatus::leavesSync).isEmpty();

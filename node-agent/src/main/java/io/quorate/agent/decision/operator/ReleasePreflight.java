@@ -6,19 +6,19 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 
-/** Rule O08: whether the cluster can be given back to its owner now. */
+/** Implements rule O08, which checks whether the cluster can be detached from Quorate now. */
 public final class ReleasePreflight {
     private static final Conditions<ClusterView> PRIMARY = ClusterConditions.ANY_CHANGE.and(Condition.single(
-            "there is a primary that has every write: it answers, and its epoch is established",
+            "there is a primary that has every write: it is reachable, and its epoch is established",
             view -> when(
                     view.primary().isEmpty() || view.state().established().isEmpty(),
-                    "no primary is known to have every write: which node's data are to go back is not known")));
+                    "no primary is known to have every write, so the data directory to detach cannot be determined")));
 
     private static final Conditions<Joining> MEMBERS = Conditions.of(Condition.single(
             "no member is being added",
             joining -> when(
                     !joining.nodes().isEmpty(),
-                    joining.nodes() + " has not joined yet: wait for it, or 'clusterctl member remove' it")));
+                    joining.nodes() + " has not joined yet: wait until it has, or remove it with 'clusterctl member remove'")));
 
     static final List<Conditions<?>> CONDITIONS = List.of(PRIMARY, MEMBERS);
 
@@ -27,8 +27,10 @@ public final class ReleasePreflight {
     private ReleasePreflight() {}
 
     /**
-     * @param joining members that have no vote yet
-     * @return what speaks against it, each a sentence for the operator
+     * Checks whether the cluster may be detached.
+     *
+     * @param joining the members that are not Raft voters yet
+     * @return the reasons for rejecting the request, as messages for the operator
      */
     public static List<String> check(ClusterView view, List<NodeId> joining) {
         List<String> refusals = PRIMARY.refusals(view);

@@ -10,9 +10,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What to do about the reasons that PostgreSQL and the agents give most. Pure. */
+/** Maps the most common failure messages of PostgreSQL and the agents to a hint for the operator. */
 public final class Remedies {
-    /** @param signs one of them in the reason, in small letters, is enough */
+    /**
+     * A hint and the failure messages to which it applies.
+     *
+     * @param signs lower-case substrings; the hint applies if the message contains any of them
+     */
     private record Remedy(List<String> signs, Hint hint) {
         Remedy(List<String> signs, String text, String... commands) {
             this(signs, Hint.of(text, commands));

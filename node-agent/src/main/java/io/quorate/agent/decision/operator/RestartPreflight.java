@@ -10,33 +10,36 @@ import io.quorate.consensus.model.SyncReplication;
 import java.util.List;
 import java.util.Optional;
 
-/** Rule O03: whether a node's PostgreSQL can be stopped and started now, and nobody but its own clients notices. */
+/**
+ * Implements rule O03, which checks whether PostgreSQL on a node can be restarted now without affecting anything but
+ * its own clients.
+ */
 public final class RestartPreflight {
     private static final Conditions<Server> IN_PLACE = Server.CONDITIONS;
 
     private static final Conditions<Server> STANDBY = IN_PLACE.then(Condition.single(
-                    "it is not the primary (else `--in-place`)",
+                    "the node is not the primary (unless `--in-place` is given)",
                     server -> when(
                             server.isHolder(),
-                            server.node()
-                                    + " is the primary: switch over, which restarts it too, or restart it in place")))
+                            server.node() + " is the primary: perform a switchover, which also restarts it, or restart it in place")))
             .then(Condition.single(
-                    "there is a primary",
+                    "the cluster has a primary",
                     server -> when(
                             server.view().primary().isEmpty(),
-                            "there is no primary now: the choice of one may need " + server.node())));
+                            "the cluster has no primary, and the election of a new one may need " + server.node())));
 
     private static final Conditions<Server> WRITES = Conditions.of(Condition.single(
-            "the next write can do without this standby (else `--let-writes-wait`)", RestartPreflight::writes));
+            "commits can proceed without this standby (unless `--let-writes-wait` is given)", RestartPreflight::writes));
 
     static final List<Conditions<?>> CONDITIONS = List.of(STANDBY, WRITES);
 
     private RestartPreflight() {}
 
     /**
-     * @param isInPlace also a primary
-     * @param mayWritesWait also a standby that writes cannot do without
-     * @return what speaks against it, each a sentence for the operator
+     * Returns the reasons that prevent the restart, each as a sentence for the operator.
+     *
+     * @param isInPlace whether a primary may be restarted
+     * @param mayWritesWait whether a standby may be restarted although commits need its acknowledgement
      */
     public static List<String> check(ClusterView view, NodeId node, boolean isInPlace, boolean mayWritesWait) {
         Server server = new Server(view, node);
@@ -47,7 +50,7 @@ public final class RestartPreflight {
         return refusals.isEmpty() && !mayWritesWait ? WRITES.refusals(server) : refusals;
     }
 
-    /** The others that are recorded have to be enough for the next commit. */
+    /** Returns a refusal if the other recorded synchronous standbys are not enough to acknowledge the next commit. */
     private static Optional<String> writes(Server server) {
         ClusterView view = server.view();
         NodeId node = server.node();
@@ -56,7 +59,7 @@ public final class RestartPreflight {
         }
         Optional<SyncReplication> recorded = view.state().established();
         if (recorded.isEmpty()) {
-            return Optional.of("the present epoch is not established yet: it may need " + node);
+            return Optional.of("the current epoch is not established yet, and establishing it may need " + node);
         }
         SyncReplication sync = recorded.get();
         if (!sync.members().containsKey(node)) {
@@ -68,9 +71,6 @@ public final class RestartPreflight {
         int needed = sync.members().size() - sync.promises() + 1;
         return when(
                 others.size() < needed,
-                "writes would wait while " + node + " restarts: each needs " + needed + " of "
-                        + Wording.list(sync.members().keySet()) + ", and without it "
-                        + (others.isEmpty() ? "none streams" : "only " + Wording.list(others) + " streams")
-                        + " (--let-writes-wait accepts that)");
+                "writes would block while " + node + " restarts: each commit needs " + needed + " of " + Wording.list(sync.members().keySet()) + ", and " + (others.isEmpty() ? "none of the others is streaming" : "the only others that are streaming are " + Wording.list(others)) + " (use --let-writes-wait to restart anyway)");
     }
 }

@@ -6,19 +6,19 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
 
-/** A node's PostgreSQL, of which an operator wants something. */
+/** The PostgreSQL server of the node that an operator request targets. */
 public record Server(ClusterView view, NodeId node) {
-    /** For whatever stops it. */
+    /** The conditions for any request that stops the server. */
     static final Conditions<Server> CONDITIONS = ClusterConditions.ANY_CHANGE
             .<Server>within(Server::view)
             .and(Condition.single(
-                    "the node is a member with a PostgreSQL, and not to go into maintenance", Server::refusal));
+                    "the node is a member that runs PostgreSQL, and maintenance has not been requested for it", Server::refusal));
 
-    /** Why the cluster looks after no PostgreSQL there. */
+    /** Returns the reason why the cluster does not manage a PostgreSQL server on this node, or empty if it does. */
     public Optional<String> refusal() {
         Member member = view.state().members().get(node);
         if (member == null) {
-            return Optional.of(node + " is no member of the cluster");
+            return Optional.of(node + " is not a member of the cluster");
         }
         if (member.isMaintenanceAsked()) {
             return Optional.of(Eligibility.maintenance(node).sentence());

@@ -4,22 +4,21 @@ import io.quorate.agent.observation.ClusterView;
 import java.util.List;
 
 /**
- * Rule O06: whether other settings for PostgreSQL may be tried.
+ * Implements rule O06, which checks whether a change of the cluster-wide parameters may proceed to validation.
  *
- * @param after the version that they were made from
+ * @param after the settings version on which the change is based
  */
 public record SettingsChange(ClusterView view, long after) {
     private static final Conditions<SettingsChange> VERSION = Conditions.<SettingsChange>of(Condition.single(
-                    "nobody has changed the settings since they were read",
+                    "the settings have not changed since they were read",
                     change -> ClusterConditions.when(
                             change.after != change.version(),
-                            "the settings are at version " + change.version() + ", not at " + change.after
-                                    + ": somebody has changed them since")))
-            .then(Condition.judgedBy("each node", "its PostgreSQL takes them, and none of them is Quorate's own"));
+                            "the settings were changed concurrently: the current version is " + change.version() + ", but this change is based on version " + change.after)))
+            .then(Condition.judgedBy("each node", "its PostgreSQL server accepts the parameters, and none of them is managed by Quorate"));
 
     static final List<Conditions<?>> CONDITIONS = List.of(VERSION);
 
-    /** Each a sentence for the operator. */
+    /** Returns the reasons that prevent the change, each as a sentence for the operator. */
     public List<String> refusals() {
         return VERSION.refusals(this);
     }

@@ -12,30 +12,36 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Rule O01: whether the primary can hand over now, and to whom. */
+/** Implements rule O01, which checks whether a switchover is possible now and selects its target. */
 public final class SwitchoverPreflight {
     private static final Conditions<ClusterView> PRIMARY = ClusterConditions.ANY_CHANGE.and(
-            Condition.single("there is a primary, and it answers", SwitchoverPreflight::primary));
+            Condition.single("the cluster has a primary that responds", SwitchoverPreflight::primary));
 
-    /** It has to hold everything that the primary hands over, so it must stream from it now. */
+    /**
+     * The conditions for the target. It must receive all WAL of the primary, so it must be streaming from the primary
+     * now.
+     */
     private static final Conditions<Target> TARGET = Conditions.<Target>of(Condition.single(
-                    "the target is another node",
+                    "the target is not the current primary",
                     target -> ClusterConditions.when(
                             target.view().primary().equals(Optional.of(target.node())),
-                            target.node() + " is the primary already")))
+                            target.node() + " is already the primary")))
             .then(Target.IS_NOT_LEAVING)
             .then(new Condition<>(
-                    "nothing speaks against choosing the target: it has a PostgreSQL with this cluster's data, answers, has a priority"
-                            + " above 0, replays its WAL without a delay, and its agent has no objection",
+                    "the target is eligible: it runs PostgreSQL with this cluster's data, responds, has a priority above 0, replays WAL without a delay, and its agent reports no obstacle",
                     target -> target.obstacles(obstacle -> true)))
             .and(Condition.single("the target streams from the primary", SwitchoverPreflight::streaming))
-            .and(Condition.single("it lags by no more than `max_lag_on_failover`", SwitchoverPreflight::lag));
+            .and(Condition.single("the target's replication lag does not exceed `max_lag_on_failover`", SwitchoverPreflight::lag));
 
     static final List<Conditions<?>> CONDITIONS = List.of(PRIMARY, TARGET);
 
     private SwitchoverPreflight() {}
 
-    /** @param target a member; empty: the standby with the highest priority, then the least lag, then by name */
+    /**
+     * Checks whether a switchover to the target is possible.
+     *
+     * @param target a cluster member, or empty to choose a standby by highest priority, then lowest lag, then name
+     */
     public static Preflight check(ClusterView view, Optional<NodeId> target) {
         List<String> refusals = PRIMARY.refusals(view);
         if (!refusals.isEmpty()) {
@@ -48,8 +54,8 @@ public final class SwitchoverPreflight {
         return ClusterConditions.when(
                 view.primary().isEmpty(),
                 view.holder()
-                        .map(holder -> holder + " holds the lease and is not known to be primary now")
-                        .orElse("there is no primary that could hand over: use failover"));
+                        .map(holder -> holder + " holds the lease but is not known to be running as the primary")
+                        .orElse("there is no primary to switch over from: use failover instead"));
     }
 
     private static Preflight named(Target target) {
@@ -67,7 +73,7 @@ public final class SwitchoverPreflight {
                 .map(SwitchoverPreflight::ready)
                 .orElseGet(() -> new Preflight.Refused(
                         standbys.isEmpty()
-                                ? List.of("there is no standby")
+                                ? List.of("the cluster has no standby")
                                 : standbys.stream()
                                         .flatMap(target -> TARGET.refusals(target).stream())
                                         .toList()));
@@ -90,7 +96,7 @@ public final class SwitchoverPreflight {
                 Optional.of(primary),
                 target.node(),
                 List.of(
-                        primary + " is primary of epoch " + epoch,
+                        primary + " is the primary in epoch " + epoch,
                         target.node() + " streams from " + primary + ", "
                                 + view.lagOf(target.node())
                                         .map(Object::toString)
@@ -102,10 +108,8 @@ public final class SwitchoverPreflight {
         return fresh(target)
                 .filter(status -> !target.view().streamsFromPrimary(target.node()))
                 .map(status -> status.state() == NodeState.STREAMING
-                        ? target.node() + " does not stream from the primary but from "
-                                + status.upstream().map(NodeId::name).orElse("a node that it does not name")
-                        : target.node() + " does not stream: it is "
-                                + Wording.word(status.state()).replace('_', ' '));
+                        ? target.node() + " is not streaming from the primary but from " + status.upstream().map(NodeId::name).orElse("an unknown node")
+                        : target.node() + " is not streaming: its state is " + Wording.word(status.state()).replace('_', ' '));
     }
 
     private static Optional<String> lag(Target target) {
@@ -116,7 +120,10 @@ public final class SwitchoverPreflight {
                 .map(status -> LossLimit.lagging(target.node(), lag, allowed));
     }
 
-    /** Of a node that does not answer, or has no PostgreSQL, nothing else is said. */
+    /**
+     * Returns the recent status of the target. The result is empty if the node does not respond or runs no PostgreSQL
+     * server, so that no further refusal is reported for it.
+     */
     private static Optional<NodeStatus> fresh(Target target) {
         return target.view()
                 .fresh(target.node())

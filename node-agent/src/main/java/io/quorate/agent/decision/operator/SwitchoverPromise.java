@@ -14,17 +14,21 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a switchover promises besides another primary: clients get in, and the old primary and whoever streamed from it follow the new one.
- * A failover promises nothing of the kind. Pure.
+ * The conditions that must hold after a switchover, in addition to the change of primary: the new primary accepts
+ * connections, and the old primary and its standbys stream from the new one. A failover gives no such guarantee.
  *
- * @param standbys that are to stream from the new primary
+ * @param standbys the nodes that must stream from the new primary
  */
 public record SwitchoverPromise(Set<NodeId> standbys) {
     public SwitchoverPromise {
         standbys = Set.copyOf(standbys);
     }
 
-    /** @param before the cluster as the switchover begins */
+    /**
+     * Returns the conditions that must hold after the given switchover.
+     *
+     * @param before the cluster view at the start of the switchover
+     */
     public static SwitchoverPromise of(Switchover switchover, ClusterView before) {
         Set<NodeId> standbys = new TreeSet<>();
         if (switchover.kind() == Switchover.Kind.SWITCHOVER) {
@@ -37,27 +41,27 @@ public record SwitchoverPromise(Set<NodeId> standbys) {
         return new SwitchoverPromise(standbys);
     }
 
-    /** What is not true yet, a sentence for each; none when all is. */
+    /** Returns one sentence for each condition that does not hold yet, or an empty list if all hold. */
     public List<String> missing(ClusterView now) {
         if (standbys.isEmpty()) {
             return List.of();
         }
         Optional<NodeId> primary = now.primary();
         if (primary.isEmpty()) {
-            return List.of("the new primary does not report");
+            return List.of("the new primary is not reporting its status");
         }
         List<String> missing = new ArrayList<>();
         now.fresh(primary.get())
                 .flatMap(NodeStatus::admitsClients)
                 .filter(admits -> !admits)
-                .ifPresent(admits -> missing.add(primary.get() + " lets no clients in yet"));
+                .ifPresent(admits -> missing.add(primary.get() + " does not accept connections yet"));
         new TreeSet<>(standbys)
                 .stream()
                         .filter(node -> now.state().members().containsKey(node)
                                 && !now.state().isInMaintenance(node)
                                 && !node.equals(primary.get())
                                 && !now.streamsFromPrimary(node))
-                        .map(node -> node + " does not stream from " + primary.get() + ": " + why(now, node))
+                        .map(node -> node + " is not streaming from " + primary.get() + ": " + why(now, node))
                         .forEach(missing::add);
         return missing;
     }
@@ -65,12 +69,12 @@ public record SwitchoverPromise(Set<NodeId> standbys) {
     private static String why(ClusterView now, NodeId node) {
         return now.fresh(node)
                 .map(status -> status.remarks().cause().map(Remark::text).orElseGet(() -> doing(status)))
-                .orElse("it does not report");
+                .orElse("the node is not reporting its status");
     }
 
     private static String doing(NodeStatus status) {
         return status.state() == NodeState.STREAMING
-                ? "it streams from " + status.upstream().map(NodeId::name).orElse("a node that it does not name")
-                : "it is " + Wording.word(status.state()).replace('_', ' ');
+                ? "the node streams from " + status.upstream().map(NodeId::name).orElse("an unknown node")
+                : "its state is " + Wording.word(status.state()).replace('_', ' ');
     }
 }

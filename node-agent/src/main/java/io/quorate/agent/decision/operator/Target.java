@@ -9,23 +9,26 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 
-/** A member that an operator wants to be the next primary. */
+/** The member that an operator has chosen as the next primary. */
 record Target(ClusterView view, Member member) {
     static final Condition<Target> IS_NOT_LEAVING = Condition.single(
-            "the target is not to go into maintenance",
+            "maintenance has not been requested for the target",
             target -> ClusterConditions.when(
                     target.member.isMaintenanceAsked(),
                     Eligibility.maintenance(target.node()).sentence()));
 
     static Target of(ClusterView view, NodeId node) {
-        return new Target(view, Objects.requireNonNull(view.state().members().get(node), "the target is a member"));
+        return new Target(view, Objects.requireNonNull(view.state().members().get(node), "the target must be a cluster member"));
     }
 
     NodeId node() {
         return member.id();
     }
 
-    /** What speaks against choosing it, as far as it counts for this request. */
+    /**
+     * Returns the reasons why the target is not eligible, limited to the obstacles that {@code counts} selects as
+     * relevant to this request.
+     */
     List<String> obstacles(Predicate<Obstacle> counts) {
         return Eligibility.obstacles(view, member).stream()
                 .filter(counts)

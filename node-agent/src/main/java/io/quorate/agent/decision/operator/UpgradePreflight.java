@@ -7,27 +7,24 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 
-/** Rule O09: whether the cluster's data can go on in another major release of PostgreSQL now. */
+/** Implements rule O09, which checks whether the cluster can be upgraded to another major version of PostgreSQL now. */
 public final class UpgradePreflight {
     private static final Conditions<ClusterView> CLUSTER = ClusterConditions.ANY_CHANGE
             .and(
                     Condition.single(
-                            "every agent knows that a database can be replaced",
+                            "all agents support replacing the cluster's data",
                             view -> when(
                                     view.state().formatVersion() < ClusterCommand.REPLACEMENT_FORMAT,
-                                    "the cluster uses format " + view.state().formatVersion()
-                                            + " of its log, and this needs "
-                                            + ClusterCommand.REPLACEMENT_FORMAT
-                                            + ": first install the current version of Quorate on the nodes that 'clusterctl status' names")))
+                                    "the cluster uses Raft log format " + view.state().formatVersion() + ", but this operation requires format " + ClusterCommand.REPLACEMENT_FORMAT + ": first install the current version of Quorate on the nodes that 'clusterctl status' lists")))
             .and(Condition.single(
-                    "there is a primary that has every write: it answers, and its epoch is established",
+                    "the cluster has a primary with all acknowledged writes: it responds, and its epoch is established",
                     view -> when(
                             view.primary().isEmpty()
                                     || view.state().established().isEmpty(),
-                            "no primary is known to have every write")));
+                            "the cluster has no primary that is known to have all acknowledged writes")));
 
     private static final Conditions<Server> NODE = Conditions.of(Condition.single(
-            "the node is the primary, unless it is only asked what speaks against it",
+            "the node is the primary, unless the request is only a check",
             server -> when(
                     !server.isHolder(),
                     server.node() + " is not the primary: only the primary's data can be replaced")));
@@ -36,7 +33,7 @@ public final class UpgradePreflight {
 
     private UpgradePreflight() {}
 
-    /** What speaks against it, each a sentence for the operator. */
+    /** Returns the reasons that prevent the upgrade, each as a sentence for the operator. */
     public static List<String> check(ClusterView view, NodeId node, boolean isTrial) {
         List<String> refusals = CLUSTER.refusals(view);
         return refusals.isEmpty() && !isTrial ? NODE.refusals(new Server(view, node)) : refusals;

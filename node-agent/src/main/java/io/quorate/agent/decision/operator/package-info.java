@@ -1,6 +1,7 @@
 /**
- * What operators are told and refused: the rules {@code O..} with their conditions, the problems of a status with what to do about them, and
- * who would be the next primary. Judged on the same view as the coordinator's rules, and as pure as those.
+ * Evaluates operator requests and builds reports for operators: the rules {@code O..} with their conditions, the
+ * problems in a status with their hints, and the node that would be the next primary. These classes use the same
+ * cluster view as the coordinator's rules, and also have no side effects.
  */
 @NullMarked
 package io.quorate.agent.decision.operator;

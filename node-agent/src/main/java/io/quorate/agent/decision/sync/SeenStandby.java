@@ -5,17 +5,24 @@ import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 
 /**
- * What a primary sees of one standby. "Connected" means a walsender that carries the tag of this epoch.
+ * The primary's observation of one standby. A standby is "connected" if it has a WAL sender that carries the tag of the
+ * current epoch.
  *
- * @param incarnation of its data directory, as its agent last said; who never said is not listed
- * @param isCounted it stands in the record or in the configured set
- * @param mustLeave its agent is about to clone, rewind or restore, or an operator wants no commit to wait for it
- * @param couldPromise its agent speaks, and nothing is against choosing it: an election could rest on its promise
- * @param hasConfirmed it has flushed all WAL that the primary recovered
- * @param notConnectedFor zero while it is connected
- * @param notProgressingFor how long it has been behind without its flush position moving; zero while it moves or is at the end
- * @param caughtUpFor how long it has been streaming with less than {@link StandbySelection#CLOSE_BYTES} to go; zero when it is not
- * @param waitsForSlowPrimary the primary is overloaded, and the standby's agent reports that the standby is running and follows it
+ * @param incarnation the incarnation of its data directory, as last reported by its agent; a standby that never
+ *     reported one is not listed
+ * @param isCounted whether it is in the recorded or the configured set of synchronous standbys
+ * @param mustLeave whether its agent is about to clone, rewind or restore it, or an operator has excluded it from
+ *     synchronous replication
+ * @param couldPromise whether its agent responds and the node is eligible, so that an election could rely on its
+ *     promise
+ * @param hasConfirmed whether it has flushed all WAL that the primary recovered
+ * @param notConnectedFor how long it has been disconnected; zero while it is connected
+ * @param notProgressingFor how long it has been behind without its flush position advancing; zero while it advances or
+ *     is caught up
+ * @param caughtUpFor how long it has been streaming with a lag below {@link StandbySelection#CLOSE_BYTES}; zero if it
+ *     is not
+ * @param waitsForSlowPrimary whether the primary is overloaded, and the standby's agent reports that the standby is
+ *     running and follows it
  */
 public record SeenStandby(
         NodeId node,

@@ -12,36 +12,51 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Which standbys should count, by what is seen of each. Policy only: a wrong wish costs time, never an acknowledged write; that is the
- * matter of {@link SyncPlan}.
+ * Chooses which standbys should be synchronous, based on the primary's observations. This is policy only: a poor choice
+ * costs time but never an acknowledged write, because {@link SyncPlan} is responsible for safety.
  */
 public final class StandbySelection {
-    /** A reconnecting receiver is back within a second; every commit waits while one that is needed is gone. */
+    /**
+     * How long a synchronous standby may be disconnected. A WAL receiver reconnects within a second, and all commits
+     * block while a required standby is absent.
+     */
     public static final Duration LONGEST_ABSENCE = Duration.ofSeconds(2);
 
-    /** Longer than a slow disk's worst flush that is worth waiting for. */
+    /**
+     * How long the flush position of a synchronous standby may stall. This exceeds the slowest disk flush that is worth
+     * waiting for.
+     */
     public static final Duration LONGEST_STALL = Duration.ofSeconds(5);
 
     /**
-     * Replaces both limits while the primary itself is the cause: its walsenders wait for a processor, and a new connection takes long. Removing
-     * the standby would only leave the commits without a second copy.
+     * Replaces both limits while the primary itself causes the delay: its WAL senders wait for CPU time, and new
+     * connections are slow. Removing the standby would only leave the commits without a second copy.
      */
     public static final Duration LONGEST_WAIT_FOR_SLOW_PRIMARY = Duration.ofMinutes(1);
 
-    /** A newcomer has to stay close this long, so that one that comes and goes does not change the set each time. */
+    /**
+     * How long a standby must stay caught up before it is added, so that a flapping standby does not change the set
+     * each time.
+     */
     public static final Duration PROBATION = Duration.ofSeconds(1);
 
-    /** How long a new or restarted primary waits for standbys that are about to come, before it goes on without them. */
+    /**
+     * How long a newly promoted or restarted primary waits for the expected standbys before it continues without them.
+     */
     public static final Duration LONGEST_GATHERING = Duration.ofSeconds(2);
 
-    /** Close: no more WAL than this to go, one segment; a commit that has to wait for it waits moments. */
+    /**
+     * The maximum lag of a standby that counts as caught up: one WAL segment. A commit waits only briefly for such a
+     * standby.
+     */
     public static final long CLOSE_BYTES = 16L << 20;
 
     private StandbySelection() {}
 
     /**
-     * For an established epoch. Who counts stays until it is gone or stalls; who does not comes in once it has proved itself. Those on
-     * whom no election could rest count only where there are too few others: a copy is better than none.
+     * Returns the desired synchronous standbys for an established epoch. A synchronous standby stays until it
+     * disconnects or stalls, and another standby is added after its probation period. Standbys on which no election
+     * could rely are used only if there are too few others, because any copy is better than none.
      */
     public static Map<NodeId, Incarnation> standing(Collection<SeenStandby> seen, int acknowledgements) {
         Predicate<SeenStandby> counts = standby -> standby.isCounted() ? holdsOn(standby) : isReady(standby);
@@ -50,12 +65,13 @@ public final class StandbySelection {
     }
 
     /**
-     * For a primary that has just been promoted or restarted.
+     * Returns the desired synchronous standbys for a primary that has just been promoted or restarted.
      *
-     * @param expected who could confirm soon: agents that are fresh and electable and have promised for this epoch; when restarted, the
-     *     recorded members whose agents are fresh
-     * @param waited since the server accepted connections
-     * @return empty: nothing is decided yet, the server stays blocked; an empty wish: go on alone, where the durability allows it
+     * @param expected the standbys that could confirm soon: electable nodes with a recent status that have promised for
+     *     this epoch, or, after a restart, the recorded members with a recent status
+     * @param waited the time since the server began to accept connections
+     * @return empty if nothing is decided yet and the server stays blocked; an empty map to continue without standbys,
+     *     if the durability setting allows that
      */
     public static Optional<Map<NodeId, Incarnation>> gathering(
             Collection<SeenStandby> seen, Set<NodeId> expected, int acknowledgements, Duration waited) {

@@ -12,38 +12,46 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The next safe step from the standbys that a primary waits for to those that it should wait for. May be asked anew after every
- * step and every interruption, with another wish each time.
+ * Computes the next safe step from the current set of synchronous standbys to the desired set. It may be called again
+ * after every step and every interruption, with a different desired set each time.
  *
- * <p>The law is {@code k + q > |S union V|} ({@link SyncReplication}). It has to hold for more than the old set and the new one: while
- * PostgreSQL takes a change up, each walsender lists itself by what it has read and counts everybody listed by its own k (syncrep.c,
- * SyncRepGetCandidateStandbys), so {@code 1 of a, b} and {@code 2 of a, b, c} may for a moment make {@code 1 of a, b, c}. Therefore
- * sets are changed only <i>within</i> the record: S part of V, and {@code k + q > |V|}. Every mixture of such sets obeys the law, so an
- * interrupted change needs no undoing. Three kinds of records lead from one to the next:
+ * <p>The invariant is {@code k + q > |S union V|} (see {@link SyncReplication}). It must hold for more than the old and
+ * the new set. While PostgreSQL applies a change, each WAL sender lists itself according to the configuration that it
+ * has read, and counts all listed standbys against its own k (syncrep.c, SyncRepGetCandidateStandbys). So
+ * {@code 1 of a, b} and {@code 2 of a, b, c} may briefly act as {@code 1 of a, b, c}. Therefore the set is changed only
+ * <i>within</i> the record in the Raft log: S is a subset of V, and {@code k + q > |V|}. Every mixture of such sets
+ * satisfies the invariant, so an interrupted change never has to be undone.
  *
+ * <p>The record changes in three ways:
  * <ul>
- *   <li><b>widen</b>, where the target is not within: V grows, q grows at least as much. Whatever promises satisfy the new record
- *       satisfy the old one, so this needs no proof and no confirmation.
- *   <li><b>narrow</b>, to exactly the target: only when it is proven to be in force and k of it have confirmed all that is older.
- *   <li><b>alone</b>: the holder has everything itself, so this needs nothing; only after it may PostgreSQL wait for nobody.
+ * <li><b>widen</b>, if the target is not within the record: V grows, and q grows at least as much. Any promises that
+ * satisfy the new record also satisfy the old one, so this needs no verification and no confirmation.
+ * <li><b>narrow</b>, to exactly the target: only after the target is verified to be in effect and k of its standbys
+ * have confirmed all older WAL.
+ * <li><b>alone</b>: the lease holder has all WAL itself, so this has no precondition. Only after this record may
+ * PostgreSQL commit without waiting for a standby.
  * </ul>
  *
- * <p>The caller must know the outcome of each Record and Establish before it asks for the next step: one that is applied late, after a
- * later step, breaks the law.
+ * <p>The caller must know the outcome of each Record and Establish step before it asks for the next step. A command
+ * that is applied late, after a later step, violates the invariant.
  */
 public final class SyncPlan {
     private static final SyncStep KEEP = new SyncStep.Keep();
 
     private SyncPlan() {}
 
-    /** Pure; never empty-handed: {@link SyncStep.Keep} and {@link SyncStep.AwaitConfirmation} are the ends. */
+    /**
+     * Returns the next step, without side effects. If nothing can be done, the result is {@link SyncStep.Keep} or
+     * {@link SyncStep.AwaitConfirmation}.
+     */
     public static SyncStep next(SyncView view) {
         return view.established().map(record -> change(view, record)).orElseGet(() -> establish(view));
     }
 
     /**
-     * Asked before clients are let in after a promotion or a restart; who is in stays. The epoch is established, the set in force obeys
-     * the record, and so many members have confirmed what the server recovered that no election can lose what clients would see.
+     * Returns true if the server may accept client connections after a promotion or a restart; existing sessions are
+     * not affected. This requires that the epoch is established, that the set in effect is within the record, and that
+     * enough members have confirmed the recovered WAL that no election can lose data that clients would see.
      */
     public static boolean mayAdmitClients(SyncView view) {
         return view.isProven()
@@ -71,7 +79,8 @@ public final class SyncPlan {
 
     private static SyncStep change(SyncView view, SyncReplication record) {
         if (!isWithin(view.configured(), record)) {
-            // No step of this plan leads here. Blocking acknowledges nothing that the old set would not have.
+            // No step of this plan leads to this state. Blocking is safe, because it acknowledges no commit that the
+            // old set would not have acknowledged.
             return new SyncStep.Apply(SyncSet.BLOCKED);
         }
         Map<NodeId, Incarnation> counting = new TreeMap<>(view.wish());
@@ -96,8 +105,8 @@ public final class SyncPlan {
     }
 
     /**
-     * Too few standbys under {@link Durability#STRICT}: the recorded ones are waited for, which are too few as well until some of
-     * them return. Those that have to leave are let go.
+     * Returns the step for too few standbys under {@link Durability#STRICT}. Commits wait for the recorded standbys,
+     * and so block until enough of them return. Standbys that must leave the set are removed.
      */
     private static SyncStep block(SyncView view, SyncReplication record) {
         Set<NodeId> leaving = changed(view, record);
@@ -108,14 +117,18 @@ public final class SyncPlan {
         if (!isWithin(set, record)) {
             return widened(record, Map.of(), set.acknowledgements());
         }
-        // With q unchanged, promises of those who stay that are enough were enough before.
+        // If q is unchanged, any promises from the remaining members that satisfy the new record also satisfied the old
+        // one.
         return inForce(view, set)
                 .orElseGet(() -> record.promises() <= staying.size()
                         ? recorded(record, staying, record.promises())
                         : recorded(record, Map.of(), 0));
     }
 
-    /** Members whose data directory lives another life than the recorded one: they leave before they are added anew. */
+    /**
+     * Returns the members whose data directory has a different incarnation than the recorded one. They must be removed
+     * before they are added again.
+     */
     private static Set<NodeId> changed(SyncView view, SyncReplication record) {
         Set<NodeId> changed = new TreeSet<>();
         record.members().forEach((node, incarnation) -> {
@@ -127,7 +140,10 @@ public final class SyncPlan {
         return changed;
     }
 
-    /** Everybody recorded may acknowledge in the set and at least as many are waited for as the record relies on. */
+    /**
+     * Returns true if the set is within the record: all of its standbys are recorded members, and it requires at least
+     * as many acknowledgements as the record relies on.
+     */
     private static boolean isWithin(SyncSet set, SyncReplication record) {
         return record.isAlone()
                 || set.equals(SyncSet.BLOCKED)
@@ -135,7 +151,9 @@ public final class SyncPlan {
                         && set.acknowledgements() >= reliedOn(record));
     }
 
-    /** How many of V hold each acknowledged write: so many that any q of V meet them. */
+    /**
+     * Returns how many members of V must have each acknowledged write, so that any q members of V include one of them.
+     */
     private static int reliedOn(SyncReplication record) {
         return record.members().size() - record.promises() + 1;
     }
@@ -163,7 +181,7 @@ public final class SyncPlan {
                 : new SyncStep.Record(members, promises);
     }
 
-    /** What the settings make of the standbys that count. */
+    /** The synchronous set that results from applying the durability settings to the desired standbys. */
     private record Target(Map<NodeId, Incarnation> standbys, int acknowledgements) {
         static Target of(SyncView view, Map<NodeId, Incarnation> counting) {
             return switch (view.durability()) {
@@ -177,7 +195,7 @@ public final class SyncPlan {
             return acknowledgements == 0;
         }
 
-        /** Nothing would be acknowledged; only with {@link Durability#STRICT}. */
+        /** Returns true if no commit could be acknowledged. This happens only with {@link Durability#STRICT}. */
         boolean lacksStandbys() {
             return standbys.size() < acknowledgements;
         }

@@ -7,12 +7,15 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The next safe step of a primary towards the standbys that it should wait for; chosen by {@link SyncPlan}. */
+/**
+ * The next safe step that a primary takes towards its desired set of synchronous standbys. {@link SyncPlan} chooses the
+ * step.
+ */
 public sealed interface SyncStep {
 
     <R> R accept(Handler<R> handler);
 
-    /** Nothing is to be done: the wish is in force, or cannot be met and nothing is acknowledged. */
+    /** Does nothing: either the desired set is in effect, or it cannot be reached and no commit is acknowledged. */
     record Keep() implements SyncStep {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -20,7 +23,10 @@ public sealed interface SyncStep {
         }
     }
 
-    /** Write this set, reload, prove that it is in force. Applying what is written already only proves it again. */
+    /**
+     * Writes this set to the configuration, reloads, and verifies that the set is in effect. If the set is already
+     * written, only the verification is repeated.
+     */
     record Apply(SyncSet set) implements SyncStep {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -28,7 +34,10 @@ public sealed interface SyncStep {
         }
     }
 
-    /** The set is in force; too few of it have confirmed what was written before. Look again soon, or change the wish. */
+    /**
+     * Waits, because the set is in effect but too few of its standbys have confirmed the earlier WAL. The caller should
+     * check again soon, or change the desired set.
+     */
     record AwaitConfirmation() implements SyncStep {
         @Override
         public <R> R accept(Handler<R> handler) {
@@ -37,14 +46,14 @@ public sealed interface SyncStep {
     }
 
     /**
-     * Have these members and this count of promises recorded for the established epoch.
+     * Records these members and this number of promises in the Raft log for the established epoch.
      *
-     * @param members V, without the holder; empty: the holder is alone
-     * @param promises q, 0 only when there are no members
+     * @param members V, without the lease holder; empty if the holder has no synchronous standbys
+     * @param promises q, which is 0 only if there are no members
      */
     @SuppressWarnings("JavaLangClash")
     record Record(Map<NodeId, Incarnation> members, int promises) implements SyncStep {
-        /** Only the holder may be chosen until it has company again. */
+        /** The record without standbys. Only the lease holder can be elected until standbys are recorded again. */
         static final Record ALONE = new Record(Map.of(), 0);
 
         public Record {
@@ -58,10 +67,10 @@ public sealed interface SyncStep {
     }
 
     /**
-     * Have the epoch established; only then may clients be admitted.
+     * Establishes the epoch. Clients may connect only after this step.
      *
-     * @param standbys S; empty: the holder is alone
-     * @param acknowledgements k, 0 only when there are no standbys
+     * @param standbys S; empty if the lease holder has no synchronous standbys
+     * @param acknowledgements k, which is 0 only if there are no standbys
      */
     record Establish(Map<NodeId, Incarnation> standbys, int acknowledgements) implements SyncStep {
         static final Establish ALONE = new Establish(Map.of(), 0);
@@ -76,7 +85,7 @@ public sealed interface SyncStep {
         }
     }
 
-    /** One method for each step. */
+    /** A visitor with one method for each kind of step. */
     interface Handler<R> {
         R keep(Keep step);
 

@@ -14,21 +14,24 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What {@link SyncPlan} looks at, about a primary that holds a live lease and knows the outcome of every command it has proposed.
+ * The input of {@link SyncPlan}. It describes a primary that holds a valid lease and knows the outcome of every command
+ * that it has proposed.
  *
- * @param epoch of the lease
- * @param self the holder
- * @param recorded the last established epoch's; of an older epoch, or empty: this epoch is not established
- * @param configured what PostgreSQL has been told last
- * @param isProven the configured set, and nothing else, is in force: a new connection shows it, every walsender that is or was listed
- *     has been started since, and a checkpoint requested after that has ended; and everybody listed still lives the life of its data
- *     directory that it lived then. What one of them acknowledged in another life, nobody may hold: the set has to be applied anew,
- *     so that all that is older is confirmed anew
- * @param confirmed which standbys, in which life of their data directory, have flushed all WAL written before the configured set came
- *     into force; on a server just promoted or restarted: all WAL that it recovered
- * @param wish which standbys should count now ({@link StandbySelection}); never the holder
- * @param leaving standbys that have to leave because they must be cloned or rewound; they count for nothing, also where wished
- * @param acknowledgements the setting, 1 or more
+ * @param epoch the epoch of the lease
+ * @param self the lease holder
+ * @param recorded the record of the last established epoch; if it is empty or belongs to an older epoch, the current
+ *     epoch is not established
+ * @param configured the set that was last written to the PostgreSQL configuration
+ * @param isProven whether the configured set, and no other, is verified to be in effect: a new connection shows it,
+ *     every WAL sender that is or was listed has started since, a checkpoint requested after that has finished, and
+ *     every listed standby still has the same data directory incarnation. Writes that a standby acknowledged in another
+ *     incarnation may have no copy left, so the set must then be applied again to confirm all older WAL again
+ * @param confirmed the standbys, with their data directory incarnations, that have flushed all WAL written before the
+ *     configured set took effect, or all recovered WAL if the server was just promoted or restarted
+ * @param wish the standbys that should be synchronous now (see {@link StandbySelection}); never includes the holder
+ * @param leaving the standbys that must leave the set because they will be cloned or rewound; they are ignored even if
+ *     they are desired
+ * @param acknowledgements the configured number of acknowledgements, at least 1
  */
 public record SyncView(
         Epoch epoch,
@@ -48,26 +51,26 @@ public record SyncView(
         staying.keySet().removeAll(leaving);
         wish = Collections.unmodifiableMap(staying);
         if (wish.containsKey(self)) {
-            throw new IllegalArgumentException(self + " is wished as a standby of itself");
+            throw new IllegalArgumentException(self + " cannot be its own synchronous standby");
         }
         if (acknowledgements < 1) {
-            throw new IllegalArgumentException("acknowledgements is " + acknowledgements + ": at least 1");
+            throw new IllegalArgumentException("invalid value " + acknowledgements + " for acknowledgements: expected at least 1");
         }
     }
 
-    /** As if what is configured were proven to be in force. */
+    /** Returns a copy of this view in which the configured set is treated as verified to be in effect. */
     public SyncView asProven() {
         return new SyncView(
                 epoch, self, recorded, configured, true, confirmed, wish, leaving, durability, acknowledgements);
     }
 
-    /** The record of this epoch; empty until it is established. */
+    /** Returns the record of the current epoch, or empty if the epoch is not established yet. */
     Optional<SyncReplication> established() {
         return recorded.filter(
                 record -> record.epoch().equals(epoch) && record.holder().equals(self));
     }
 
-    /** At least {@code count} of these have confirmed, each in the life that is meant. */
+    /** Returns true if at least {@code count} of the given standbys have confirmed, each in the given incarnation. */
     boolean isConfirmedBy(Map<NodeId, Incarnation> standbys, int count) {
         return standbys.entrySet().stream()
                         .filter(standby -> standby.getValue().equals(confirmed.get(standby.getKey())))

@@ -1,17 +1,19 @@
 package io.quorate.agent.decision.sync;
 
 /**
- * What a primary has to do about its standbys.
+ * The work that a primary has to do on its set of synchronous standbys.
  *
  * @param step the next safe step
- * @param isUnsettled a command about the standbys may still be applied: it is settled before anything else is done
- * @param mayAdmitClients so many standbys have confirmed what the server recovered that nothing clients would see can be lost
+ * @param isUnsettled whether a Raft command about the standbys may still be applied; its outcome must be determined
+ *     before anything else is done
+ * @param mayAdmitClients whether enough standbys have confirmed the recovered WAL that no data visible to clients can
+ *     be lost
  */
 public record SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients) {
-    /** Of a node that is no primary. */
+    /** The value for a node that is not the primary. */
     public static final SyncWork NONE = new SyncWork(new SyncStep.Keep(), false, false);
 
-    /** There is something to do; waiting for confirmations is nothing to do. */
+    /** Returns true if an action is required. Waiting for confirmations does not count as an action. */
     public boolean isDue() {
         return isUnsettled || !(step instanceof SyncStep.Keep || isAwaiting());
     }

@@ -1,6 +1,7 @@
 /**
- * Whom a primary's commits wait for: which standbys should count ({@link io.quorate.agent.decision.sync.StandbySelection}), and the next safe step
- * there ({@link io.quorate.agent.decision.sync.SyncPlan}). Pure.
+ * Decides which standbys the commits of a primary wait for. {@link io.quorate.agent.decision.sync.StandbySelection}
+ * chooses the desired synchronous standbys, and {@link io.quorate.agent.decision.sync.SyncPlan} computes the next safe
+ * step towards that set. These classes have no side effects.
  */
 @NullMarked
 package io.quorate.agent.decision.sync;

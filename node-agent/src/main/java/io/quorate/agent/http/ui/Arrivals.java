@@ -4,11 +4,12 @@ import io.quorate.consensus.model.DecisionLog;
 import java.util.OptionalLong;
 
 /**
- * When each event got here, by this agent's uptime: ages that no wrong clock has a part in. What an agent catches up with, after its start or
- * after it was out of touch, has happened at some time before, and gets none. Thread-safe; its memory is fixed.
+ * Records when each event arrived, measured by this agent's uptime, so that event ages do not depend on any wall clock.
+ * Events that the agent catches up on, after its start or after a network partition, happened at an unknown earlier
+ * time and get no arrival time. This class is thread-safe and uses a fixed amount of memory.
  */
 final class Arrivals {
-    /** Longer than the choice of a coordinator takes, and than catching up with the log. */
+    /** A grace period that exceeds the time to elect a coordinator and to catch up with the Raft log. */
     private static final long GRACE_MS = 5_000;
 
     private static final long NOT_KNOWN = -1;
@@ -18,7 +19,11 @@ final class Arrivals {
     private long lastInTouch = -2 * GRACE_MS;
     private long followsFrom = Long.MAX_VALUE;
 
-    /** @param events how many there have been */
+    /**
+     * Records the arrival time of any new events.
+     *
+     * @param events the total number of events so far
+     */
     synchronized void note(long uptime, long events, boolean isInTouch) {
         if (uptime - lastInTouch > GRACE_MS) {
             followsFrom = isInTouch ? uptime + GRACE_MS : Long.MAX_VALUE;

@@ -7,9 +7,14 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps what the page tells of the past, whether somebody looks or not, on the thread {@code page-chronicle}. */
+/**
+ * Samples the history that the web page shows, on the thread {@code page-chronicle}, whether or not the page is open.
+ */
 final class Chronicle implements AutoCloseable {
-    /** A pause of the agent is seen by how late this thread wakes up: so it is told too short by up to this much. */
+    /**
+     * The sleep interval. A pause of the agent is measured by how late this thread wakes up, so it can be
+     * underestimated by up to this much.
+     */
     private static final long TICK_MS = 200;
 
     private static final long LOOK_MS = 1_000;
@@ -24,7 +29,11 @@ final class Chronicle implements AutoCloseable {
     private long lastLook = -LOOK_MS;
     private boolean isFailing;
 
-    /** @param uptime in milliseconds */
+    /**
+     * Creates the sampler without starting it.
+     *
+     * @param uptime supplies the agent's uptime in milliseconds
+     */
     Chronicle(Supplier<Sight> sights, LongSupplier uptime) {
         this.sights = sights;
         this.uptime = uptime;
@@ -34,7 +43,9 @@ final class Chronicle implements AutoCloseable {
         thread.start();
     }
 
-    /** What the node knows now, after the events in it have got their time. From any thread. */
+    /**
+     * Returns the node's current view, after recording the arrival times of its events. May be called from any thread.
+     */
     synchronized Sight look() {
         Sight sight = sights.get();
         lastLook = uptime.getAsLong();
@@ -55,7 +66,7 @@ final class Chronicle implements AutoCloseable {
         }
     }
 
-    /** The outermost frame of the thread: a defect is told once, and the next look is tried. */
+    /** Handles one tick of the thread. An exception is logged once, and sampling continues. */
     void wokeUp(long asleepSince) {
         long now = uptime.getAsLong();
         hour.note(now, LastHour.Figure.PAUSE_MS, Math.max(0, now - asleepSince - TICK_MS));
@@ -64,7 +75,7 @@ final class Chronicle implements AutoCloseable {
             isFailing = false;
         } catch (RuntimeException bug) {
             if (!isFailing) {
-                LOG.atError().setCause(bug).log("the page's last hour could not be kept; the next attempt follows");
+                LOG.atError().setCause(bug).log("could not record a sample for the web page's history; retrying");
             }
             isFailing = true;
         }

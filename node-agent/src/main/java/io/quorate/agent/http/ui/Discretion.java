@@ -39,7 +39,7 @@ final class Discretion {
         return failedOperation.orElse(code.summary()) + CUT;
     }
 
-    /** Of a sentence of the rule books: up to where it begins to quote a node. */
+    /** Redacts a rule's message by cutting it off where it starts to quote a node. */
     static String ofRule(String text) {
         return LegacyText.withoutReplayDelay(
                 LegacyText.beforeQuotation(text).map(start -> start + CUT).orElse(text));

@@ -15,7 +15,10 @@ import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.Promotion;
 import java.util.List;
 
-/** The last epochs that had a primary, the newest first: why each began, when, and what that has cost. Pure. */
+/**
+ * Lists the most recent epochs that had a primary, newest first, with the reason, the start time and the data loss of
+ * each.
+ */
 final class Epochs {
     static final int SHOWN = 8;
 
@@ -47,7 +50,10 @@ final class Epochs {
                 .forEach(replacement -> epoch.put("replaced_by", replacement.requestedBy()));
     }
 
-    /** The history has no times; the new primary tells of its promotion. An epoch whose first events are gone has none. */
+    /**
+     * Adds the start time of the epoch. The promotion history has no times, so this uses the new primary's promotion
+     * event. An epoch whose first events have been dropped gets no time.
+     */
     private static void begun(ObjectNode epoch, Epoch number, DecisionLog log, Arrivals arrivals) {
         List<LoggedDecision> events = log.latest();
         if (events.isEmpty() || (log.firstNumber() > 1 && events.get(0).epoch().compareTo(number) >= 0)) {

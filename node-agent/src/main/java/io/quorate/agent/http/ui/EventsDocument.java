@@ -16,19 +16,26 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/** A part of what {@code clusterctl events} and {@code explain} tell, the newest first. Pure. */
+/** Builds a page of the events that {@code clusterctl events} and {@code explain} show, newest first. */
 final class EventsDocument {
     static final int MOST = 40;
-    /** Everybody who is connected may have one on its way. */
+    /** The size limit of a document, because every connected client may have one in transit. */
     private static final int MOST_CHARACTERS = 24_000;
 
     private static final Map<String, String> RULES = rules();
-    /** The facts of the others may quote what an owner's server was configured with, or what somebody wanted to set. */
+    /**
+     * Matches the rules whose facts are safe to show. The facts of other rules may quote the configuration of an
+     * adopted server, or values that a user tried to set.
+     */
     private static final Pattern PLAIN_FACTS = Pattern.compile("N\\d+|C0[2-46-9]|C1[345]|O0[1-578]");
 
     private EventsDocument() {}
 
-    /** @param before only events with a lower number */
+    /**
+     * Returns the document with the most recent events.
+     *
+     * @param before only events with a lower number are included
+     */
     static ObjectNode of(DecisionLog log, Arrivals arrivals, long before) {
         ObjectNode json = JsonNodeFactory.instance.objectNode().put("oldest", log.firstNumber());
         ArrayNode events = json.putArray("events");
@@ -65,7 +72,7 @@ final class EventsDocument {
         facts.forEach(event.putArray("facts")::add);
     }
 
-    /** What the clock of the deciding node said, and, where that is known, what no wall clock has a part in. */
+    /** Adds the wall-clock time of the deciding node and, if it is known, the arrival time by this agent's uptime. */
     static void time(ObjectNode json, LoggedDecision decision, OptionalLong arrival) {
         json.put("told_at_ms", decision.toldAtMs());
         arrival.ifPresent(uptime -> json.put("at_uptime_ms", uptime));

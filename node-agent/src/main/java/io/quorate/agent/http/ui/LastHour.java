@@ -12,25 +12,28 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** The worst of each ten seconds of the last hour, by this agent's uptime. Thread-safe; its memory is fixed, at 12 kB. */
+/**
+ * Keeps the worst value of each ten-second interval of the last hour, timed by this agent's uptime. This class is
+ * thread-safe and uses a fixed 12 kB of memory.
+ */
 final class LastHour {
     static final long STEP_MS = 10_000;
     static final int STEPS = 360;
 
     private static final long NOT_KNOWN = -1;
 
-    /** What is kept; in each the greater value is the worse one. */
+    /** The recorded series. In each of them, a greater value is worse. */
     enum Figure {
-        /** A {@link Phase}. */
+        /** The write availability, as a {@link Phase}. */
         WRITES,
-        /** Of the standby that is furthest behind. */
+        /** The lag of the standby that is furthest behind. */
         LAG_BYTES,
         RENEWAL_MS,
-        /** For so long this agent did not get to run. */
+        /** How long this agent was not scheduled to run. */
         PAUSE_MS
     }
 
-    /** The browser knows each by its number. */
+    /** The write availability of the cluster. The browser identifies each value by its number. */
     enum Phase {
         WRITES(0),
         PAUSED(1),
@@ -84,7 +87,7 @@ final class LastHour {
         values[place(step)] = Math.max(values[place(step)], value);
     }
 
-    /** For each figure the steps since the agent's start, the newest last; -1 where nothing is known. */
+    /** Returns each series since the agent's start, newest value last, with -1 for unknown values. */
     synchronized ObjectNode document(long uptime) {
         advance(uptime);
         ObjectNode json = JsonNodeFactory.instance.objectNode();

@@ -21,7 +21,7 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Problem;
 import java.util.Optional;
 
-/** How the cluster is now. What is not known is absent. Pure. */
+/** Builds the document with the current state of the cluster. Unknown values are omitted. */
 final class NowDocument {
     private NowDocument() {}
 
@@ -73,7 +73,9 @@ final class NowDocument {
         return json;
     }
 
-    /** What a node did when it was last heard is no answer to what it does now. */
+    /**
+     * Describes one node. Only a recent status is used, because an old one does not show what the node is doing now.
+     */
     private static void node(ObjectNode json, Member member, ClusterView view) {
         Optional<NodeStatus> status = view.fresh(member.id());
         NodeRole role = member.isData() ? status.map(NodeStatus::role).orElse(NodeRole.UNKNOWN) : NodeRole.WITNESS;

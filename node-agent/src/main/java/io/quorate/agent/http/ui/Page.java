@@ -20,15 +20,15 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Answers for the page. Documents are written on the thread {@code page}, which is there only while somebody looks, and one that was just
- * written does for everybody: ten pages cost little more than one.
+ * Serves the web page. Documents are rendered on the thread {@code page}, which exists only while the page is in use. A
+ * recently rendered document is shared by all clients, so ten open pages cost little more than one.
  */
 public final class Page implements Site, AutoCloseable {
     static final int FOUND = 200;
 
     private static final int MALFORMED = 400;
     private static final int BUSY = 503;
-    /** Less than the time between two questions of a page. */
+    /** How long a rendered document is reused. This is less than the polling interval of a page. */
     private static final long SHARED_MS = 900;
 
     private static final int MOST_WAITING = 16;
@@ -38,7 +38,7 @@ public final class Page implements Site, AutoCloseable {
     private final ApiIdentity identity;
     private final LongSupplier uptime;
     private final Chronicle chronicle;
-    /** Tells a browser that uptimes have begun anew. */
+    /** A random ID of this agent run, from which a browser detects that the uptime has restarted. */
     private final String run = Long.toHexString(ThreadLocalRandom.current().nextLong());
 
     private final ThreadPoolExecutor thread = new ThreadPoolExecutor(
@@ -58,9 +58,9 @@ public final class Page implements Site, AutoCloseable {
     }
 
     /**
-     * Begins to keep the last hour.
+     * Creates the page and starts sampling the history of the last hour.
      *
-     * @param sights takes one from memory, on any thread
+     * @param sights supplies the node's current view from memory, on any thread
      * @param nanoTime a monotonic clock such as {@code System::nanoTime}
      */
     public static Page start(ApiIdentity identity, Supplier<Sight> sights, LongSupplier nanoTime) {
@@ -83,7 +83,7 @@ public final class Page implements Site, AutoCloseable {
                 default -> Optional.empty();
             };
         } catch (RejectedExecutionException crowded) {
-            return now(sentence(BUSY, "too many ask at once: try again"));
+            return now(sentence(BUSY, "too many concurrent requests: try again"));
         }
     }
 
@@ -95,7 +95,7 @@ public final class Page implements Site, AutoCloseable {
                 .put("uptime_ms", seen));
     }
 
-    /** By this a browser knows how old a shared document is. */
+    /** Adds the current uptime as a header, from which a browser computes the age of a shared document. */
     private Sheet stamped(Sheet sheet) {
         Map<String, String> headers = new HashMap<>(sheet.headers());
         headers.put("quorate-uptime-ms", Long.toString(uptime.getAsLong()));
@@ -106,14 +106,14 @@ public final class Page implements Site, AutoCloseable {
         if (before.size() > 1 || !before.stream().allMatch(NUMBER.asMatchPredicate())) {
             return now(sentence(
                     MALFORMED,
-                    "parameter before is '" + String.join("', '", before) + "': allowed is the number of an event"));
+                    "invalid value '" + String.join("', '", before) + "' for parameter before: expected an event number"));
         }
         if (before.isEmpty()) {
             return Optional.of(share(PATH + "/events.json", SHARED_MS, () -> eventsBefore(Long.MAX_VALUE)));
         }
-        // These are not shared, and must leave room for what every page asks for.
+        // These responses are not shared, so they must leave queue capacity for the requests that every page makes.
         if (thread.getQueue().size() >= MOST_WAITING / 2) {
-            throw new RejectedExecutionException("too many ask for events");
+            throw new RejectedExecutionException("too many concurrent requests for events");
         }
         long number = Long.parseLong(before.get(0));
         return Optional.of(CompletableFuture.supplyAsync(() -> eventsBefore(number), thread));
@@ -145,7 +145,7 @@ public final class Page implements Site, AutoCloseable {
         return new Sheet(code, Map.of("content-type", "text/plain; charset=utf-8"), text + "\n");
     }
 
-    /** Idempotent; waits for nobody. */
+    /** Stops the page's threads without waiting for them. This method is idempotent. */
     @Override
     public void close() {
         chronicle.close();

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** The one file that a browser loads, with style and script in it. Its policy lets nothing else run, and nothing be fetched from elsewhere. */
+/**
+ * Builds the single HTML file that a browser loads, with inline style and script. Its content security policy forbids
+ * any other script, and any request to another origin.
+ */
 final class PageFile {
     private static final List<String> SCRIPTS = List.of("words.js", "elements.js", "sections.js", "hour.js", "page.js");
 
@@ -37,12 +40,15 @@ final class PageFile {
                 text);
     }
 
-    /** A browser reads every end of a line as a line feed, before it takes the hash. */
+    /**
+     * Reads a resource and normalizes its line endings, because a browser converts them to line feeds before it
+     * computes the hash.
+     */
     private static String read(String name) {
         try (InputStream file = Objects.requireNonNull(PageFile.class.getResourceAsStream(name), name)) {
             return new String(file.readAllBytes(), StandardCharsets.UTF_8).replace("\r\n", "\n");
         } catch (IOException e) {
-            throw new UncheckedIOException("reading " + name + " from the agent's jar", e);
+            throw new UncheckedIOException("could not read resource " + name + " from the agent's JAR file", e);
         }
     }
 
@@ -51,7 +57,7 @@ final class PageFile {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
             return "'sha256-" + Base64.getEncoder().encodeToString(digest) + "'";
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available, although every JDK must support it", e);
         }
     }
 }

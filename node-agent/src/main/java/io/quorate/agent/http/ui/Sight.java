@@ -10,11 +10,16 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * What one node knows at one moment, as {@code clusterctl status} gets it. But strangers must not make the log work, so no majority is asked
- * to confirm it: it counts as confirmed while this node hears one.
+ * One node's view of the cluster at one moment, like the one that {@code clusterctl status} receives. Unauthenticated
+ * clients must not cause Raft traffic, so no majority is asked to confirm it. It counts as confirmed while this node
+ * receives reports from a majority.
  */
 public record Sight(ClusterView view, AnswerSource source) {
-    /** @param vantage where the view is taken from, given whether it is confirmed */
+    /**
+     * Creates the model for the given view.
+     *
+     * @param vantage returns the description of the view's source, given whether the view is confirmed
+     */
     public static Sight of(ClusterView view, Function<Boolean, AnswerSource> vantage) {
         Sight unconfirmed = new Sight(view, vantage.apply(false));
         return unconfirmed.hearsMajority() ? new Sight(view, vantage.apply(true)) : unconfirmed;
@@ -40,7 +45,7 @@ public record Sight(ClusterView view, AnswerSource source) {
         return source.node();
     }
 
-    /** The other members that do not report here. */
+    /** Returns the other members from which this node has no recent report. */
     List<NodeId> unheard() {
         return state().members().keySet().stream()
                 .filter(node -> !node.equals(self()) && !view.isReachable(node))
@@ -51,7 +56,7 @@ public record Sight(ClusterView view, AnswerSource source) {
         return 2 * unheard().size() < state().members().size();
     }
 
-    /** What this node has applied of the log is not old. */
+    /** Returns true if this node reaches a majority and knows the Raft leader, so that its state is not stale. */
     boolean isInTouch() {
         return hearsMajority() && source.leader().isPresent();
     }

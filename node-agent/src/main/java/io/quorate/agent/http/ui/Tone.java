@@ -1,6 +1,6 @@
 package io.quorate.agent.http.ui;
 
-/** How something is coloured. It is always said in words, too. */
+/** The severity that determines the color of an item. The page always states it in text too. */
 enum Tone {
     GOOD,
     WARN,

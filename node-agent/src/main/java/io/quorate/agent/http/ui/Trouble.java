@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param what the text of the problem without the parts that require a login
  */
 record Trouble(Problem problem, String what) {
-    /** The most harmful first. */
+    /** Returns all problems, most severe first. */
     static List<Trouble> all(Sight sight) {
         UnaryOperator<String> discreet = discreet(sight);
         return ProblemList.all(sight.status()).stream()
@@ -39,7 +39,10 @@ record Trouble(Problem problem, String what) {
         return code == ProblemCode.STATUS_UNCONFIRMED || (code == ProblemCode.WRITES_BLOCKED && !sight.isInTouch());
     }
 
-    /** A finding is made of the rule books' words and of quotations, each of which is known here. */
+    /**
+     * Returns a function that redacts a finding. A finding consists of rule text and of quoted node text, and all
+     * quoted texts are known here.
+     */
     private static UnaryOperator<String> discreet(Sight sight) {
         Map<String, String> shown = new TreeMap<>(
                 Comparator.comparingInt(String::length).reversed().thenComparing(Comparator.naturalOrder()));
@@ -70,7 +73,7 @@ record Trouble(Problem problem, String what) {
         return problem.getSeverity().equals(Harm.NO_PRIMARY.severity()) ? Tone.BAD : Tone.WARN;
     }
 
-    /** Those that the remedy names; else one that shows more. */
+    /** Returns the commands that the hint mentions, or otherwise a command that shows more detail. */
     List<Command> commands() {
         boolean isCut = !what.equals(problem.getWhat());
         if (isCut && problem.getCommandsList().stream().allMatch(Hint.SHOW_AGENT_LOG::equals)) {
@@ -91,6 +94,10 @@ record Trouble(Problem problem, String what) {
         return line.equals(Hint.SHOW_AGENT_STATUS) ? "on each node" : "on that node";
     }
 
-    /** @param remark where to run it, or what for; empty where that is plain */
+    /**
+     * A command for the operator to copy.
+     *
+     * @param remark where or why to run it; empty if that is obvious
+     */
     record Command(String line, String remark) {}
 }

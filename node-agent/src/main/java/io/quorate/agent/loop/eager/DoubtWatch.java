@@ -23,23 +23,30 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Listens for the holder of the lease, or as its holder for the others. As long as they are heard it sends nothing. Without eager failover it begins
- * only when a renewal is overdue, since reports may be rare then. Owned by the loop thread.
+ * The failure detector. It monitors the heartbeats of the lease holder or, on the holder itself, those of the other
+ * nodes. It sends no probes while heartbeats arrive. Without eager failover, status reports may be infrequent, so it
+ * starts only when a renewal is overdue. Confined to the loop thread.
  */
 public final class DoubtWatch implements AutoCloseable {
-    /** With eager failover every node reports at the first turn after so long: a silence of 1 s is four that are missing. */
+    /**
+     * With eager failover, every node sends its status in the first loop iteration after this interval, so a silence of
+     * 1 s means four missed reports.
+     */
     public static final Duration BETWEEN_REPORTS = Duration.ofMillis(200);
 
     private static final Duration SUSPICIOUS = Duration.ofMillis(500);
     private static final Duration OVERDUE = Duration.ofMillis(250);
 
-    /** The loop turns ten times a second. Who stood still for longer has not listened. */
+    /**
+     * The loop runs ten times a second. If an iteration took longer than this, the agent itself was stalled and may
+     * have missed heartbeats.
+     */
     private static final Duration LONGEST_TURN = Duration.ofMillis(400);
 
-    /** Without WAL, while the server is looked at often. */
+    /** How long the WAL position must be unchanged to count as stalled, while the server is polled frequently. */
     private static final Duration STILL = Duration.ofMillis(300);
 
-    /** The same while it is looked at twice a second. */
+    /** How long the WAL position must be unchanged to count as stalled, while the server is polled twice a second. */
     private static final Duration STILL_UNHURRIED = Duration.ofMillis(600);
 
     private final NodeId self;
@@ -55,14 +62,19 @@ public final class DoubtWatch implements AutoCloseable {
     private long listensSince;
     private boolean isSuspicious;
 
-    /** The lease as it was when nobody answered its holder. */
+    /**
+     * The epoch and renewal count of the lease at the time when this node, as its holder, lost contact with all other
+     * nodes.
+     */
     private Optional<Count> unheardAt = Optional.empty();
 
     private record Count(Epoch epoch, long renewals) {}
 
     /**
-     * @param thread for questions to the primary's postmaster; it is closed with this
-     * @param loop takes their answers to the loop thread
+     * Creates the failure detector.
+     *
+     * @param thread runs the probes of the primary's postmaster, and is shut down when this object is closed
+     * @param loop delivers the probe results to the loop thread
      */
     public DoubtWatch(
             NodeId self,
@@ -79,7 +91,11 @@ public final class DoubtWatch implements AutoCloseable {
         listensSince = lastTurn;
     }
 
-    /** @param server as it was seen last; empty before the first look */
+    /**
+     * Updates the failure detector and returns its findings. The control loop calls this method in every iteration.
+     *
+     * @param server the latest observation of the local server, or empty before the first one
+     */
     public Hearing turn(ClusterState state, Optional<ServerObservation> server) {
         long now = nanoTime.getAsLong();
         Optional<Duration> longest = patience.of(state, now);
@@ -109,12 +125,18 @@ public final class DoubtWatch implements AutoCloseable {
                 unheardAt.isPresent());
     }
 
-    /** Whether WAL moves is about to decide something: the server is worth many looks. */
+    /**
+     * Returns true if a decision is about to depend on whether WAL advances, so that the server should be polled
+     * frequently.
+     */
     public boolean isSuspicious() {
         return isSuspicious;
     }
 
-    /** Of the holder; for the holder itself, of all others. */
+    /**
+     * Returns how long the lease holder has been silent or, on the holder itself, how long all other nodes have been
+     * silent.
+     */
     private Duration silence(ClusterState state, Lease held, Duration sinceRenewal, long now) {
         ClusterSettings settings = state.settings();
         boolean isOwn = held.holder().equals(self);
@@ -140,7 +162,11 @@ public final class DoubtWatch implements AutoCloseable {
         return false;
     }
 
-    /** Sessions are not ended for an election that cannot come. False alarms do not count here: another coordinator knows of none. */
+    /**
+     * Returns true if an early election could replace the lease holder, so that sessions are not terminated for an
+     * election that cannot happen. False alarms are ignored here, because another coordinator would not know about
+     * them.
+     */
     private static boolean couldBeReplaced(ClusterState state) {
         ClusterSettings settings = state.settings();
         int standbys =
@@ -151,12 +177,18 @@ public final class DoubtWatch implements AutoCloseable {
                         .isEmpty();
     }
 
-    /** One that is cut with WAL left to replay receives nothing until it is through, however soon the alarm turns out to be false. */
+    /**
+     * Returns true if the standby has replayed all of its local WAL. If the WAL receiver is stopped earlier, the
+     * standby receives nothing until replay finishes, even if the suspicion soon turns out to be false.
+     */
     private static boolean hasReplayedAll(Optional<ServerObservation> server) {
         return server.filter(ServerObservation::isLocalReplayFinished).isPresent();
     }
 
-    /** What a standby has received, or a primary has had confirmed. */
+    /**
+     * Returns a value that changes when WAL advances: the position received by a standby, or the positions confirmed to
+     * a primary.
+     */
     private static Object progress(ServerObservation seen) {
         return seen.process() == ServerProcess.PRIMARY ? seen.replication() : seen.position();
     }

@@ -7,11 +7,14 @@ import io.quorate.consensus.model.Vacancy;
 import java.time.Duration;
 import java.util.Optional;
 
-/** How long a holder may be silent. A network that flaps must not cost an epoch each time, nor cut the standbys every second. */
+/**
+ * Computes how long the lease holder may be silent before it is suspected. The timeout backs off, so that a flapping
+ * network does not start a new epoch each time or stop the standbys' WAL receivers every second.
+ */
 final class Patience {
     static final Duration SHORTEST = Duration.ofSeconds(1);
 
-    /** After more false alarms in a row the lease alone decides. */
+    /** After more consecutive false alarms than this, only the expiry of the lease can start a failover. */
     private static final int MOST_DOUBLINGS = 2;
 
     private static final Duration FORGIVEN = Duration.ofMinutes(5);
@@ -21,7 +24,9 @@ final class Patience {
     private int falseAlarms;
     private long lastAlarm;
 
-    /** Asked in every turn. Empty: this lease has to run out. */
+    /**
+     * Returns the current timeout, or empty if this lease must expire normally. Must be called in every loop iteration.
+     */
     Optional<Duration> of(ClusterState state, long now) {
         Optional<Lease> held = state.lease();
         boolean isRenewed = doubted.flatMap(before -> held.filter(
@@ -38,7 +43,10 @@ final class Patience {
                 .map(lease -> SHORTEST.multipliedBy(1L << falseAlarms));
     }
 
-    /** By its renewals, which every coordinator knows. */
+    /**
+     * Returns true if the lease was granted recently, after its predecessor was suspected. The age is measured in
+     * renewals, which every coordinator knows.
+     */
     static boolean isYoung(Lease lease, ClusterSettings settings) {
         return lease.predecessor().filter(Vacancy::wasDoubted).isPresent()
                 && settings.renewalInterval().multipliedBy(lease.renewals()).compareTo(AFTER_GRANT) < 0;

@@ -8,12 +8,15 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 
-/** Asks the primary's postmaster while its agent is silent, one question at a time, on the thread {@code primary-probe}. Owned by the loop thread. */
+/**
+ * Probes the primary's postmaster while the primary's agent is silent. Probes run one at a time on the thread
+ * {@code primary-probe}. This object is confined to the loop thread.
+ */
 final class PrimaryProbe implements AutoCloseable {
-    /** For an answer, and from one question to the next. */
+    /** The timeout of a probe, and also the interval between probes. */
     private static final Duration LIMIT = Duration.ofMillis(250);
 
-    /** One may be a lost packet. */
+    /** The number of consecutive probes that must fail. A single failure may be a lost packet. */
     private static final int UNANSWERED = 2;
 
     private final Optional<DoubtSteps> steps;
@@ -30,7 +33,7 @@ final class PrimaryProbe implements AutoCloseable {
         this.loop = loop;
     }
 
-    /** Asks again, if that is due. True when the last questions were not answered. */
+    /** Starts another probe if one is due, and returns true if the most recent probes received no response. */
     boolean isSilent(Upstream primary, long now) {
         boolean isDue = askedAt.isEmpty() || now - askedAt.getAsLong() >= LIMIT.toNanos();
         if (isDue && !isAsking && steps.isPresent()) {
@@ -44,7 +47,9 @@ final class PrimaryProbe implements AutoCloseable {
         return unanswered >= UNANSWERED;
     }
 
-    /** The primary was heard: what comes of a question that is under way says nothing any more. */
+    /**
+     * Resets the probe state because the primary has sent a heartbeat. The result of a probe in progress is ignored.
+     */
     void forget() {
         askedAt = OptionalLong.empty();
         unanswered = 0;

@@ -3,12 +3,16 @@ package io.quorate.agent.loop.eager;
 import java.time.Duration;
 import java.util.Optional;
 
-/** For how long something has been the same, as far as it was looked at. */
+/** Tracks how long an observed value has stayed the same. */
 final class Unchanged {
     private Optional<Object> last = Optional.empty();
     private long since;
 
-    /** @param now nanoseconds of a monotonic clock */
+    /**
+     * Records an observation, and returns how long the value has been unchanged.
+     *
+     * @param now the current time of a monotonic clock, in nanoseconds
+     */
     Duration after(Object seen, long now) {
         if (last.filter(seen::equals).isEmpty()) {
             last = Optional.of(seen);

@@ -23,7 +23,11 @@ final class ControlGroups {
         this.mount = mount;
     }
 
-    /** @param root the control group that is visible at the mount point; a container sees only its own subtree */
+    /**
+     * A mount of the control group hierarchy.
+     *
+     * @param root the control group that is visible at the mount point; a container sees only its own subtree
+     */
     private record Mount(Path root, Path point, boolean isUnified) {}
 
     static ControlGroups read(Path proc) throws IOException {

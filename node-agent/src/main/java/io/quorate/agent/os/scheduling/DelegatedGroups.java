@@ -21,7 +21,10 @@ final class DelegatedGroups {
     private static final String PROCESSES = "cgroup.procs";
     private static final List<String> CONTROLLERS = List.of("cpu", "memory", "io");
 
-    /** Processes that fork while they are being moved leave children behind, which the next pass finds. */
+    /**
+     * The maximum number of passes. Processes that fork while they are being moved leave children behind, which the
+     * next pass finds.
+     */
     private static final int MOST_PASSES = 10;
 
     /** The agent's group has four times the default weight. The kernel offers only the files of the controllers that it has. */
@@ -36,7 +39,11 @@ final class DelegatedGroups {
     private final Path base;
     private final boolean isUnified;
 
-    /** @param own the agent's present group: the delegated one, or its subgroup {@code agent} after a restart */
+    /**
+     * Creates a view of the delegated control group.
+     *
+     * @param own the agent's current group: the delegated one, or its subgroup {@code agent} after a restart
+     */
     DelegatedGroups(Path own, boolean isUnified) {
         Path parent = own.getParent();
         this.base = own.endsWith(AGENT) && parent != null ? parent : own;
@@ -87,7 +94,10 @@ final class DelegatedGroups {
         return CONTROLLERS.stream().filter(offered::contains).toList();
     }
 
-    /** A process of another PID namespace is listed as 0, which would mean the writer. */
+    /**
+     * Returns the process IDs in the group. A process of another PID namespace is listed as 0, and is skipped because
+     * writing 0 would move the agent itself.
+     */
     private static List<Long> processesOf(Path group) throws IOException {
         return Files.readAllLines(group.resolve(PROCESSES)).stream()
                 .map(Long::valueOf)
@@ -105,7 +115,10 @@ final class DelegatedGroups {
         }
     }
 
-    /** A failure does not stop the other settings. The protection that results is determined afterwards, and reported. */
+    /**
+     * Writes a control group setting, and only logs a failure so that the other settings are still applied. The
+     * resulting protection is determined and reported afterwards.
+     */
     private static void set(Path file, String value) {
         try {
             write(file, value);

@@ -62,7 +62,7 @@ public final class LoadProtection {
                     ProcessStatus.of(pid).filter(ProcessStatus::isPostgres).isPresent());
             return Optional.of(delegated);
         } catch (IOException | UncheckedIOException e) {
-            LOG.atInfo().log("PostgreSQL gets no control group of its own: {}", e.getMessage());
+            LOG.atInfo().log("could not create a separate control group for PostgreSQL: {}", e.getMessage());
             return Optional.empty();
         }
     }
@@ -120,7 +120,10 @@ public final class LoadProtection {
         }
     }
 
-    /** The unified hierarchy refuses to take a process out of a group that is not delegated, such as that of a login session. */
+    /**
+     * Moves the server's processes into the server's group, and only logs a failure. The unified hierarchy refuses to
+     * take a process out of a group that is not delegated, such as that of a login session.
+     */
     private static void moveServer(DelegatedGroups target, long postmaster) {
         try {
             target.adopt(postmaster);
@@ -141,7 +144,10 @@ public final class LoadProtection {
         return placementOf(pid).against(placementOf(postmaster));
     }
 
-    /** The kernel shows an exiting process in the root group. The second read fails for such a process, so it must come last. */
+    /**
+     * Reads the control group and scheduling class of the process. The kernel shows an exiting process in the root
+     * group. Reading the scheduling class fails for such a process, so it must come last.
+     */
     private Placement placementOf(long pid) throws IOException {
         Optional<Path> group = groups.schedulingGroupOf(pid);
         return new Placement(SchedulingClass.of(pid), group);

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Where a process stands in the kernel's scheduler.
+ * The scheduling class and control group of a process.
  *
  * @param group see {@link ControlGroups#schedulingGroupOf}
  */

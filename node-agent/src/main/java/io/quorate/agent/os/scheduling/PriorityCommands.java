@@ -44,7 +44,10 @@ final class PriorityCommands {
         return List.of("nice", "-n", LOWEST_NICE);
     }
 
-    /** A process that has exited makes renice fail, so the caller checks the result in {@code /proc} instead. */
+    /**
+     * Gives the processes the lowest priority. The exit status of renice is ignored, because it also fails for a
+     * process that has exited; the caller checks the result in {@code /proc} instead.
+     */
     static void lowerPriority(List<Long> pids) throws IOException, InterruptedException {
         List<String> numbers = pids.stream().map(String::valueOf).toList();
         ProgramRun unused = new Programs().run(concat(List.of("renice", LOWEST_NICE, "-p"), numbers), Map.of(), LIMIT);

@@ -38,7 +38,7 @@ public enum ProtectionMethod {
         return methods;
     }
 
-    /** Returns the name that the variable uses. */
+    /** Returns the name of this method as it is written in the environment variable. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

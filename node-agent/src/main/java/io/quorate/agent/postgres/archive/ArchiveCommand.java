@@ -6,17 +6,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The placeholders of archive_command (manual, section 26.3.1), and what its failure tells. Pure. */
+/**
+ * Expands the placeholders of archive_command (PostgreSQL manual, section 26.3.1) and interprets its failures. This
+ * class has no side effects.
+ */
 final class ArchiveCommand {
     private static final Pattern PLACEHOLDER = Pattern.compile("%([pf%])");
 
-    /** Alone: with a second program the exit code may be that one's. */
+    /**
+     * Matches a command that runs only pgBackRest. With a second program, the exit code might come from that program.
+     */
     private static final Pattern PGBACKREST =
             Pattern.compile("\\s*(\\S*/)?pgbackrest\\s([^;&|]*\\s)?archive-push\\s[^;&|]*");
 
     private static final Pattern QUOTED = Pattern.compile("'[^']*'");
 
-    /** Its ArchiveDuplicateError: it has a segment of that name, with other bytes. */
+    /**
+     * The exit code of pgBackRest's ArchiveDuplicateError: the repository has a segment with the same name and
+     * different content.
+     */
     private static final int PGBACKREST_HAS_ANOTHER = 45;
 
     private static final Pattern PUSH = Pattern.compile("\\barchive-push\\s+(%p|\"%p\"|'%p')");
@@ -34,7 +42,10 @@ final class ArchiveCommand {
 
     private ArchiveCommand() {}
 
-    /** Returns the path at which the command stores a file, as a word for the shell, or nothing if the command has an unknown form. */
+    /**
+     * Returns the path at which the command stores a file, as a shell argument, or empty if the command has an unknown
+     * form.
+     */
     static Optional<String> destination(String command, String name) {
         return Stream.of(REFUSING_COPY, COMPARING_COPY)
                 .map(pattern -> pattern.matcher(command.strip()))
@@ -63,9 +74,9 @@ final class ArchiveCommand {
     }
 
     /**
-     * Returns the command that fetches a segment from pgBackRest's repository, or nothing for another archive.
+     * Returns the command that fetches a segment from pgBackRest's repository, or empty for any other archive.
      *
-     * @param target a word for the shell
+     * @param target the destination path, as a shell argument
      */
     static Optional<String> fetch(String command, String name, String target) {
         Matcher push = PUSH.matcher(command);
@@ -77,8 +88,9 @@ final class ArchiveCommand {
     }
 
     /**
-     * Whether a failure for a file that the archive has can be told from an outage. pgBackRest takes the same file again, and has an exit code for
-     * another one of that name. Of any other command nothing is known.
+     * Returns true if the command's exit code distinguishes a duplicate file from an outage. pgBackRest accepts an
+     * identical file again, and has a dedicated exit code for a different file with the same name. Nothing is known
+     * about other commands.
      */
     static boolean tellsWhatItHas(String command) {
         return PGBACKREST.matcher(QUOTED.matcher(command).replaceAll("")).matches();

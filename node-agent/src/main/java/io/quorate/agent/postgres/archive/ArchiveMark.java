@@ -13,9 +13,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Records how far archiving has come: all WAL before this position has been archived, and so have the history files of all timelines up to this
- * one, except for gaps that have been reported. The mark is a lower bound. A standby stores the primary's mark, and continues from it when it is
- * promoted.
+ * Records the progress of WAL archiving: all WAL before this position has been archived, and so have the history files
+ * of all timelines up to this one, except for gaps that have been reported. The mark is a lower bound. A standby stores
+ * the primary's mark, and continues from it when it is promoted.
  */
 final class ArchiveMark {
     private final ServerContext on;
@@ -36,12 +36,12 @@ final class ArchiveMark {
         this.systemFile = file.resolveSibling("archive_system.txt");
     }
 
-    /** Returns what was last read or written. May be called from any thread. */
+    /** Returns the mark that was last read or written. May be called from any thread. */
     Optional<WalPosition> known() {
         return known;
     }
 
-    /** Returns nothing if the mark is missing or garbled, or belongs to another database system. */
+    /** Reads the mark. Returns empty if it is missing or corrupt, or belongs to another database system. */
     Optional<WalPosition> read() throws IOException {
         Optional<WalPosition> stored = isOfAnotherSystem() ? Optional.empty() : parse(file);
         Optional<WalPosition> atStop = parse(finalFile);

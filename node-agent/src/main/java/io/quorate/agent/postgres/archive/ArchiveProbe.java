@@ -33,7 +33,11 @@ final class ArchiveProbe {
     private final ServerContext on;
     private final String command;
 
-    /** @param command empty if an archive library is in use */
+    /**
+     * Creates a probe for the archive that the command writes to.
+     *
+     * @param command the archive_command, or empty if an archive library is in use
+     */
     ArchiveProbe(ServerContext on, String command) {
         this.on = on;
         this.command = command;
@@ -55,7 +59,7 @@ final class ArchiveProbe {
         return result(run, ABSENT);
     }
 
-    /** Looks for a segment that this node does not have. */
+    /** Searches the archive for a segment that this node does not have. */
     Result find(String name, long segmentBytes) throws IOException, InterruptedException {
         Optional<String> destination = ArchiveCommand.destination(command, name);
         if (destination.isPresent()) {

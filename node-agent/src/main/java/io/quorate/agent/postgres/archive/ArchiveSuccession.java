@@ -23,23 +23,27 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Has a new primary archive what those before it had not: their last WAL, and a history file for each timeline below its own. PostgreSQL takes
- * all that a standby receives for archived. A recovery from an earlier base backup would end at the first file that is missing.
+ * Makes a new primary archive the files that previous primaries did not archive: their last WAL segments, and a history
+ * file for each timeline below its own. PostgreSQL marks everything that a standby receives as archived. Without this
+ * step, recovery from an earlier base backup would end at the first missing file.
  */
 public final class ArchiveSuccession {
-    /** The library is new in 15. The last column is empty in recovery. */
+    /**
+     * Queries whether archiving is enabled, and the current segment. archive_library exists since PostgreSQL 15. The
+     * last column is NULL in recovery.
+     */
     private static final String QUESTION = "SELECT current_setting('archive_mode') <> 'off'"
             + " AND (current_setting('archive_command') <> '' OR COALESCE(current_setting('archive_library', true), '') <> ''),"
             + " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END";
 
-    /** Limits the search in the archive for segments that this node does not have. */
+    /** The time limit for searching the archive for segments that this node does not have. */
     private static final Duration SEARCH = Duration.ofSeconds(30);
 
     private final ServerContext on;
     private final WalSegments wal;
     private final ArchiveMark mark;
 
-    /** Present while this node is a primary that archives. */
+    /** The takeover state, which is present while this node is a primary with archiving enabled. */
     private Optional<Inheritance> inheritance = Optional.empty();
 
     /** Holds the state of the takeover for one timeline. */
@@ -70,7 +74,7 @@ public final class ArchiveSuccession {
         this.mark = new ArchiveMark(on);
     }
 
-    /** Up to where the archive is whole, as far as this node knows; callable from any thread. */
+    /** Returns the position up to which the archive is known to be complete. May be called from any thread. */
     public Optional<WalPosition> mark() {
         return mark.known();
     }
@@ -80,13 +84,13 @@ public final class ArchiveSuccession {
         Optional<WalPosition> unused = mark.read();
     }
 
-    /** On a standby: the primary says so. */
+    /** Stores, on a standby, the archive mark that the primary has reported. */
     public void heard(WalPosition whole) throws IOException {
         disinherit();
         mark.move(whole);
     }
 
-    /** Ends the takeover when this node is not the primary. {@link LateArchiving} handles the files that are left. */
+    /** Ends the takeover when this node is not the primary. {@link LateArchiving} handles the remaining files. */
     public void disinherit() {
         inheritance.ifPresent(left -> left.files.close());
         inheritance = Optional.empty();
@@ -105,10 +109,10 @@ public final class ArchiveSuccession {
     }
 
     /**
-     * On a primary.
+     * Archives inherited files and advances the archive mark. Called on a primary.
      *
-     * @param promotions that are recorded
-     * @return what was done, as sentences
+     * @param promotions the promotions recorded in the Raft log
+     * @return messages that describe what was done
      */
     public List<String> look(ServerSession session, List<Promotion> promotions, ArchiveReports reports)
             throws IOException, SQLException, InterruptedException {
@@ -153,7 +157,8 @@ public final class ArchiveSuccession {
                 : FormerWal.NONE;
         withhold(left, former.segments());
         boolean mayChange = reports.isFormerPrimaryFinishing() && (whole.isEmpty() || !former.equals(FormerWal.NONE));
-        // Its own goes first: it shows that the archive takes anything, and no placeholder is ever the newest there.
+        // Wait until this timeline's own history file is archived. That shows that the archive works, and ensures that
+        // a placeholder is never the newest history file in the archive.
         if (mayChange || !wal.isArchived(TimelineHistory.fileName(left.own.timeline()))) {
             return List.of();
         }
@@ -166,14 +171,17 @@ public final class ArchiveSuccession {
         List<String> events = new ArrayList<>();
         int files = histories.size() + former.segments().size();
         if (files > 0) {
-            events.add("archives what the primaries before it may not have archived (files: " + files + ")");
+            events.add("archiving files that previous primaries may not have archived (files: " + files + ")");
         }
         findGap(session, left, former.missingFrom()).ifPresent(events::add);
         left.hasHistories = true;
         return events;
     }
 
-    /** The previous primary reports its last segments only after it has stopped, and another standby may have received a later report. */
+    /**
+     * Adopts the most advanced archive mark that another node reports. The previous primary reports its last segments
+     * only after it has stopped, and another standby may have received a later report.
+     */
     private void adoptLatestMark(TimelineHistory own, List<Promotion> promotions, List<WalPosition> others)
             throws IOException {
         Stream<WalPosition> usable = others.stream()
@@ -189,7 +197,10 @@ public final class ArchiveSuccession {
         }
     }
 
-    /** Withholds the segments at once, also while the archive is unavailable, because a checkpoint removes what is marked as archived. */
+    /**
+     * Withholds the segments immediately, even while the archive is unavailable, because a checkpoint removes segments
+     * that are marked as archived.
+     */
     private void withhold(Inheritance left, List<String> segments) throws IOException {
         if (!left.handled.containsAll(segments)) {
             Set<String> unarchived = Set.copyOf(wal.unarchived());
@@ -210,7 +221,10 @@ public final class ArchiveSuccession {
         }
     }
 
-    /** The mark is only a lower bound, so a segment that this node lacks is a gap only if the archive lacks it too. */
+    /**
+     * Returns a message if the archive has a gap. The mark is only a lower bound, so a segment that this node lacks is
+     * a gap only if the archive lacks it too.
+     */
     private Optional<String> findGap(ServerSession session, Inheritance left, Optional<Lsn> firstMissing)
             throws IOException, SQLException, InterruptedException {
         Deadline deadline = Deadline.in(SEARCH);
@@ -234,19 +248,17 @@ public final class ArchiveSuccession {
 
     private static String describeGap(String name, Lsn start, Result result) {
         return result == Result.UNKNOWN
-                ? "could not determine whether WAL from " + start + " on (segment " + name + ") is in the archive, and"
-                        + " this node does not have it. Check the archive, or make a new base backup"
-                : "WAL from " + start + " on is in no archive, and not here any more: segment " + name + " is "
-                        + (result == Result.ABSENT ? "missing" : "incomplete")
-                        + ". Recovery from an earlier base backup ends there, unless a previous primary returns with"
-                        + " that WAL. Make a new base backup";
+                ? "could not determine whether WAL from " + start + " on (segment " + name + ") is in the archive, and" + " this node does not have it. Check the archive, or take a new base backup"
+                : "WAL starting at " + start + " is neither in the archive nor on this node: segment " + name + " is " + (result == Result.ABSENT ? "missing" : "incomplete") + ". Recovery from an earlier base backup ends there, unless a previous primary returns with" + " that WAL. Take a new base backup";
     }
 
     private FormerHistories former(TimelineHistory own, List<Promotion> promotions) throws IOException {
         return new FormerHistories(own, on.history().text(own.timeline()).orElse(""), promotions);
     }
 
-    /** Names of those that the archive may lack; each has its content now. */
+    /**
+     * Returns the names of the history files that the archive may lack, after creating any that do not exist locally.
+     */
     private List<String> histories(TimelineHistory own, List<Promotion> promotions) throws IOException {
         FormerHistories former = former(own, promotions);
         Optional<Timeline> whole = mark.read().map(WalPosition::timeline);
@@ -276,7 +288,10 @@ public final class ArchiveSuccession {
         }
     }
 
-    /** All that this server has written is archived in order, and what waits is known. */
+    /**
+     * Advances the mark to the first unarchived segment of this timeline. The server archives its own WAL in order, and
+     * all pending files are known.
+     */
     private void advance(Timeline own, String segment, long segmentBytes) throws IOException {
         List<String> waiting = wal.unarchived();
         if (waiting.contains(TimelineHistory.fileName(own))) {

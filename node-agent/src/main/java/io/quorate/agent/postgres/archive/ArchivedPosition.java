@@ -5,7 +5,7 @@ import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.util.Optional;
 
-/** Reads the stored {@link ArchiveMark} for other threads than the one that advances it. */
+/** Reads the stored {@link ArchiveMark} for threads other than the one that advances it. */
 public final class ArchivedPosition {
     private ArchivedPosition() {}
 

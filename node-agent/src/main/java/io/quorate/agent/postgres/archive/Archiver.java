@@ -13,11 +13,17 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** PostgreSQL's process that runs {@code archive_command}. By itself it looks for work once a minute, and when a segment ends. */
+/**
+ * Finds and wakes PostgreSQL's archiver, the process that runs {@code archive_command}. Unless it is woken, the
+ * archiver checks for work once a minute and whenever a segment is completed.
+ */
 public final class Archiver {
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
 
-    /** The session of a role that is called "archiver" has other words after that. */
+    /**
+     * Matches the process title of the archiver. The session of a role named "archiver" has different text after that
+     * word.
+     */
     private static final Pattern TITLE =
             Pattern.compile(": archiver( +(archiving|last was|failed on) [0-9A-F]{8}\\S*)? *$");
 
@@ -29,12 +35,12 @@ public final class Archiver {
         this.on = on;
     }
 
-    /** Empty while there is none. */
+    /** Returns the archiver process, or empty if none is running. */
     public Optional<ProcessHandle> process() {
         return on.processes().all().stream()
                 .flatMap(pid -> ProcessHandle.of(pid).stream())
                 .filter(Archiver::hasTitle)
-                // For a moment its command has the same title.
+                // A child that the archiver has just forked briefly has the same title.
                 .filter(process -> process.parent().filter(Archiver::hasTitle).isEmpty())
                 .findFirst();
     }
@@ -47,7 +53,7 @@ public final class Archiver {
         return TITLE.matcher(title).find();
     }
 
-    /** Has it look for files now. One that is not there looks when it starts. */
+    /** Makes the archiver check for files now. An archiver that is not running checks when it starts. */
     void wake(ServerSession session) throws SQLException, InterruptedException {
         if (DataDirectoryLook.majorVersion(on.files().data()).orElse(FIRST_WOKEN_BY_RELOAD) >= FIRST_WOKEN_BY_RELOAD) {
             session.execute("SELECT pg_reload_conf()");
@@ -56,15 +62,16 @@ public final class Archiver {
         try {
             signal();
         } catch (OperationFailed | UncheckedIOException e) {
-            // The files wait for it already. To begin anew would hand over once more what it has taken since.
+            // The files are already queued. Failing and starting over would queue files again that the archiver has
+            // archived in the meantime.
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("PostgreSQL's archiver cannot be woken: it looks by itself within a minute");
+                    .log("could not wake the PostgreSQL archiver; it checks for files by itself within a minute");
         }
     }
 
-    /** As the postmaster does when a segment has ended. */
+    /** Sends SIGUSR1 to the archiver, as the postmaster does when a segment is completed. */
     private void signal() throws OperationFailed, InterruptedException {
         Optional<ProcessHandle> archiver = process();
         if (archiver.isEmpty()) {

@@ -10,8 +10,9 @@ import java.util.Optional;
  * Holds one reading of {@code pg_stat_archiver}.
  *
  * @param failing the file of the last attempt, if that attempt failed
- * @param isLastASegment the file that was archived last is a WAL segment, which shows that the archive accepts large files
- * @param command empty if an archive library is in use
+ * @param isLastASegment true if the last archived file is a WAL segment, which shows that the archive accepts large
+ *     files
+ * @param command the archive_command, or empty if an archive library is in use
  */
 record ArchiverState(Optional<String> failing, boolean isLastASegment, long archived, long failed, String command) {
     private static final String QUERY = "SELECT CASE WHEN last_failed_time > COALESCE(last_archived_time, '-infinity')"

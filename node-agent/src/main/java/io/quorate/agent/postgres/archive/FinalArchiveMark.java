@@ -12,18 +12,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records what a primary has archived until it stopped or crashed, so that the next primary does not offer those segments again. Every clean
- * shutdown finishes and archives one more segment.
+ * Records what a primary had archived when it stopped or crashed, so that the next primary does not archive those
+ * segments again. Every clean shutdown completes and archives one more segment.
  *
- * <p>A {@code .done} file proves that a segment is archived only on the server that wrote the segment, and only until that server has been a
- * standby, or has been rewound or cloned: streaming and copying create such files too. So this runs between the stop and the next start.
+ * <p>A {@code .done} file proves that a segment is archived only on the server that wrote the segment, and only until
+ * that server has been a standby, or has been rewound or cloned: streaming and copying create such files too. This
+ * class therefore runs between the stop and the next start.
  */
 public final class FinalArchiveMark {
     private static final Logger LOG = LoggerFactory.getLogger(FinalArchiveMark.class);
 
     private FinalArchiveMark() {}
 
-    /** Does nothing unless the server last ran as a primary. A failure only leaves the mark where it is. */
+    /** Records the final archive mark if the server last ran as a primary. A failure only leaves the mark unchanged. */
     public static void record(ServerContext on) {
         try {
             ArchiveMark mark = new ArchiveMark(on);

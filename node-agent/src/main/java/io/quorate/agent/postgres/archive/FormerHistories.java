@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the history files say of the timelines before a primary's own, for those that are in no archive. A recovery to the latest timeline looks
- * for one number after the other, and takes the last one before a gap for the latest. Pure.
+ * Derives history information for the timelines before a primary's own, for history files that are missing from the
+ * archive. Recovery to the latest timeline probes consecutive timeline numbers, and treats the last one before a gap as
+ * the latest. This class has no side effects.
  */
 final class FormerHistories {
     private final TimelineHistory own;
@@ -17,9 +18,11 @@ final class FormerHistories {
     private final List<Promotion> promotions;
 
     /**
+     * Creates a view of the timelines before the primary's own.
+     *
      * @param own the primary's timeline
-     * @param text of its history file
-     * @param promotions that are recorded
+     * @param text the content of that timeline's history file
+     * @param promotions the promotions recorded in the Raft log
      */
     FormerHistories(TimelineHistory own, String text, List<Promotion> promotions) {
         this.own = own;
@@ -27,7 +30,7 @@ final class FormerHistories {
         this.promotions = List.copyOf(promotions);
     }
 
-    /** It was reserved in this cluster, and never used for all that anybody knows. */
+    /** Returns true if the timeline was reserved in this cluster but, as far as is known, never used. */
     boolean isUnused(Timeline timeline) {
         return !own.includes(timeline)
                 && promotion(timeline).isEmpty()
@@ -35,7 +38,10 @@ final class FormerHistories {
                 && timeline.isAfter(promotions.get(0).timeline());
     }
 
-    /** What a mark on a timeline that was given up says of the primary's own past: nothing beyond the place where that one has branched off. */
+    /**
+     * Translates an archive mark on an abandoned timeline into a position in the primary's own history. The result is
+     * never beyond the point where the abandoned timeline branched off.
+     */
     WalPosition onOwnLine(WalPosition whole) {
         return promotion(whole.timeline())
                 .filter(made ->
@@ -52,8 +58,9 @@ final class FormerHistories {
     }
 
     /**
-     * As PostgreSQL wrote it, if the primary's timeline descends from this one: each history file begins with that of the timeline before, and an
-     * empty line.
+     * Reconstructs the history file of an ancestor timeline exactly as PostgreSQL wrote it, or returns empty if the
+     * timeline is not an ancestor. Each history file begins with the content of its parent's file, followed by an empty
+     * line.
      */
     Optional<String> ofAncestor(Timeline timeline) {
         String entry = "\n" + timeline.number() + "\t";

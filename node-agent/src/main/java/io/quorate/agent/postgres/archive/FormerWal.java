@@ -10,10 +10,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The WAL before a primary's own timeline that the primaries before it may not have archived. Pure.
+ * The WAL before a primary's own timeline that previous primaries may not have archived.
  *
- * @param segments names of those that are here, in order
- * @param missingFrom the start of the first segment that this node does not have, which the archive may have nevertheless
+ * @param segments the names of the segments that this node has, in order
+ * @param missingFrom the start of the first segment that this node does not have; the archive may still have it
  */
 record FormerWal(List<String> segments, Optional<Lsn> missingFrom) {
     static final FormerWal NONE = new FormerWal(List.of(), Optional.empty());
@@ -23,9 +23,11 @@ record FormerWal(List<String> segments, Optional<Lsn> missingFrom) {
     }
 
     /**
-     * @param names of the segments that are here
+     * Determines which WAL of earlier timelines may be missing from the archive.
+     *
+     * @param names the names of the segments that this node has
      * @param own the primary's timeline
-     * @param whole up to here the archive is whole
+     * @param whole the position up to which the archive is complete
      */
     static FormerWal of(List<String> names, TimelineHistory own, WalPosition whole, long segmentBytes) {
         if (own.forks().isEmpty()) {
@@ -56,7 +58,10 @@ record FormerWal(List<String> segments, Optional<Lsn> missingFrom) {
         return WalSegments.name(own.timelineFrom(new Lsn(start.value() + segmentBytes - 1)), start, segmentBytes);
     }
 
-    /** WAL behind the place where the line was left is another's: that of a primary that was given up, say. */
+    /**
+     * Returns the last position that the archive mark has in common with this timeline's history. WAL after the fork
+     * point belongs to another history, such as that of an abandoned primary.
+     */
     private static Lsn sharedWith(TimelineHistory own, WalPosition whole) {
         Lsn shared = new Lsn(0);
         for (TimelineHistory.Fork fork : own.forks()) {
@@ -68,7 +73,10 @@ record FormerWal(List<String> segments, Optional<Lsn> missingFrom) {
         return shared.isAfter(whole.lsn()) ? whole.lsn() : shared;
     }
 
-    /** The one in which a timeline was left is not: PostgreSQL archives it as the next timeline's, and as a partial one. */
+    /**
+     * Returns true if the whole segment belongs to an ancestor timeline in this history. The segment that contains a
+     * timeline switch does not: PostgreSQL archives it under the next timeline, and as a partial segment.
+     */
     static boolean isWholeIn(TimelineHistory own, String name, long segmentBytes) {
         Lsn start = WalSegments.start(name, segmentBytes);
         Lsn end = new Lsn(start.value() + segmentBytes);

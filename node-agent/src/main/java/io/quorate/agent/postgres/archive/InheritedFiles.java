@@ -64,7 +64,7 @@ final class InheritedFiles {
         this.segmentBytes = segmentBytes;
     }
 
-    /** Withdraws the problems when this node is no longer the primary of that timeline. */
+    /** Clears the reported problems when this node is no longer the primary of that timeline. */
     void close() {
         on.problems().report(TOPIC, List.of());
     }
@@ -148,15 +148,19 @@ final class InheritedFiles {
     }
 
     /**
-     * Recovery along this server's history reads neither backup history files nor the segment in which a timeline was left. Two promotions from the
-     * same segment produce two different {@code .partial} files of the same name.
+     * Returns true if recovery along this server's history reads the file. It reads neither backup history files nor
+     * the segment in which a timeline ended. Two promotions from the same segment produce two different
+     * {@code .partial} files of the same name.
      */
     private boolean isNeededForRecovery(String name) {
         return name.endsWith(TimelineHistory.SUFFIX)
                 || (name.matches(WalSegments.NAME) && FormerWal.isWholeIn(own, name, segmentBytes));
     }
 
-    /** Returns whether the archiver has new work. Files that it has not refused yet go first, since they are more likely to be missing. */
+    /**
+     * Queues the files that are due, and returns true if the archiver has new work. Files that have not been refused
+     * yet go first, since they are more likely to be missing from the archive.
+     */
     private boolean offer(ArchiverState archiver, ArchiveProbe probe) throws IOException, InterruptedException {
         boolean hasUntried = pending().stream().anyMatch(name -> !refusedAt.containsKey(name));
         boolean hasOffered = false;
@@ -182,24 +186,22 @@ final class InheritedFiles {
         if (result == Result.ABSENT || result == Result.UNKNOWN) {
             return true;
         }
-        // Of an earlier timeline's history file only the name matters. The archive may have the real file where this
+        // For an earlier timeline's history file, only the name matters. The archive may have the real file where this
         // node has a placeholder.
         if (result == Result.PRESENT || name.endsWith(TimelineHistory.SUFFIX) || !isNeededForRecovery(name)) {
             wal.archived(on.writer(), name);
         } else if (retries.containsKey(name)) {
             report(
                     name,
-                    "the archive has a file " + name + " that differs from this WAL segment, probably an interrupted"
-                            + " copy. Recovery from an earlier base backup ends there. Move that file out of the"
-                            + " archive, and the segment is archived again");
+                    "the archive has a file " + name + " that differs from this WAL segment, probably an interrupted" + " copy. Recovery from an earlier base backup ends there. Move that file out of the" + " archive so that the segment can be archived again");
         } else {
-            // The previous primary may be writing it at this moment.
+            // The previous primary may be writing the file to the archive at this moment.
             retries.put(name, Deadline.in(RETRY));
         }
         return false;
     }
 
-    /** Decides about a file that has failed twice, although the archive accepted a segment after each failure. */
+    /** Handles a file that has failed twice, although the archive accepted another segment after each failure. */
     private void resolve(String name, String command) throws IOException, InterruptedException {
         if (ArchiveCommand.tellsWhatItHas(command)) {
             ProgramRun run = run(command, name);
@@ -220,19 +222,18 @@ final class InheritedFiles {
                 + " archive has a file of that name. ";
         if (name.endsWith(TimelineHistory.SUFFIX)) {
             wal.archived(on.writer(), name);
-            events.add(refusal + "Check that it does");
+            events.add(refusal + "Check that the archive has this file");
         } else if (copies.keep(path(name))) {
             wal.archived(on.writer(), name);
-            events.add(refusal + "Check that it does; a copy is kept in " + copies.directory());
+            events.add(refusal + "Check that the archive has this file; a copy is kept in " + copies.directory());
         } else {
             report(
                     name,
-                    refusal + CONSEQUENCE + "No further copy fits into " + copies.directory()
-                            + ": check that the archive has the files there, then remove them");
+                    refusal + CONSEQUENCE + "No more copies can be kept in " + copies.directory() + ": check that the archive has the files in that directory, then remove them");
         }
     }
 
-    /** The archiver does not expose the command's exit code, so the agent runs the command itself. */
+    /** Runs archive_command directly, because the archiver does not expose the command's exit code. */
     private ProgramRun run(String command, String name) throws IOException, InterruptedException {
         try {
             return on.programs()

@@ -23,23 +23,30 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Archives on a standby what it had not archived when it was primary. PostgreSQL's archiver rests there, all other nodes take for archived what
- * they have received, and soon the files are removed: no base backup from before could be recovered past that gap. What a rewind has removed
- * ({@link RescuedWal}) is archived here, too, whatever the node is by then.
+ * Archives, on a standby, the WAL that the node had not archived while it was the primary. PostgreSQL's archiver is
+ * idle on a standby, all other nodes mark received WAL as archived, and the files are soon removed. No earlier base
+ * backup could then be recovered past that gap. WAL that a rewind has removed ({@link RescuedWal}) is also archived
+ * here, whatever the node's current role is.
  */
 public final class LateArchiving {
     private static final String TOPIC = "late archiving";
 
-    /** Of one file, and of all in one look. */
+    /** The time limit for one file, and for all files in one pass. */
     private static final Duration LIMIT = Duration.ofMinutes(1);
 
-    /** As PostgreSQL's archiver does after failures. */
+    /** The delay after a failure, which matches that of PostgreSQL's archiver. */
     private static final Duration PAUSE = Duration.ofMinutes(1);
 
-    /** A refused file does not hold up the later ones, but so many failures in one pass indicate an outage. */
+    /**
+     * The number of failures in one pass that indicates an outage. Below it, a refused file does not hold up later
+     * files.
+     */
     private static final int MAX_FAILURES = 8;
 
-    /** With "always" the archiver does it; with "off" nobody wants it. The library is new in 15. */
+    /**
+     * Queries the archiving parameters. With archive_mode "always" the archiver does this work, and with "off" it is
+     * not needed. archive_library exists since PostgreSQL 15.
+     */
     private static final String QUESTION =
             "SELECT current_setting('archive_mode') = 'on' AND pg_is_in_recovery(), current_setting('archive_command'),"
                     + " COALESCE(current_setting('archive_library', true), ''), current_setting('archive_mode') <> 'off'";
@@ -48,7 +55,10 @@ public final class LateArchiving {
     private final RescuedWal rescued;
     private Optional<Deadline> pause = Optional.empty();
 
-    /** The timeline of the mark when the pause began. Once the next primary has archived what it inherited, a refusal has an explanation. */
+    /**
+     * The timeline of the archive mark when the pause began. A change ends the pause: once the next primary has
+     * archived what it inherited, a refusal can be explained.
+     */
     private Optional<Timeline> pausedAt = Optional.empty();
 
     public LateArchiving(ServerContext on) {
@@ -56,13 +66,14 @@ public final class LateArchiving {
         this.rescued = new RescuedWal(on);
     }
 
-    /** A file that waits for the archive. */
+    /** A file that is waiting to be archived. */
     private record Waiting(Path directory, String name, boolean isRescued) {}
 
     /**
-     * Blocks while the user's command runs, a minute at most; what is left then is for the next look.
+     * Archives the pending files. Blocks while archive_command runs, for at most a minute, and leaves any remaining
+     * files for the next pass.
      *
-     * @return what was archived, as sentences
+     * @return messages that describe what was archived
      */
     public List<String> look(ServerSession session)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -80,7 +91,7 @@ public final class LateArchiving {
         int done = 0;
         Map<Waiting, String> obstacles = new LinkedHashMap<>();
         for (Waiting file : waiting) {
-            // Meanwhile it may have become primary, and has an archiver again.
+            // The node may have become the primary in the meantime, in which case its archiver is active again.
             if (deadline.hasPassed() || obstacles.size() >= MAX_FAILURES || !isWanted(session, file.isRescued())) {
                 break;
             }
@@ -102,7 +113,7 @@ public final class LateArchiving {
         return told(done);
     }
 
-    /** The rescued ones are the older ones. */
+    /** Returns the files to archive. Rescued files come first, because they are older. */
     private List<Waiting> waiting(ServerSession session) throws IOException, SQLException {
         rescued.release();
         List<Waiting> waiting = new ArrayList<>();
@@ -128,20 +139,22 @@ public final class LateArchiving {
         return session.row(QUESTION).get(isRescued ? 3 : 0).filter("t"::equals).isPresent();
     }
 
-    /** Its words may repeat a password of the command's, so they are not told. */
+    /**
+     * Archives one file, and returns the reason if that fails. The command's output is not reported, because it may
+     * contain a password.
+     */
     private Optional<String> archive(ServerSession session, Waiting file, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<Optional<String>> settings = session.row(QUESTION);
         String command = settings.get(1).orElse("");
         if (!settings.get(2).orElse("").isEmpty() || command.isEmpty()) {
-            return Optional.of("only an archive_command can be run for them on a standby, and there is none");
+            return Optional.of("archiving these files on a standby requires an archive_command, but none is in use");
         }
         String name = file.name();
         Path path = file.directory().resolve(name);
         ProgramRun run = on.programs().archive(ArchiveCommand.of(command, path.toString(), name), deadline);
         if (!run.isSuccess() && (run.isTimedOut() || !isNeedless(session, path, command, run.exitCode()))) {
-            return Optional.of("archive_command "
-                    + (run.isTimedOut() ? "does not end with " : "ends with code " + run.exitCode() + " for ") + name);
+            return Optional.of("archive_command " + (run.isTimedOut() ? "timed out for " : "exited with code " + run.exitCode() + " for ") + name);
         }
         WalSegments segments = new WalSegments(file.directory());
         if (file.isRescued()) {
@@ -153,7 +166,7 @@ public final class LateArchiving {
         return Optional.empty();
     }
 
-    /** Of a file for which the command has failed. */
+    /** Returns true if a file for which archive_command has failed does not need to be archived. */
     private boolean isNeedless(ServerSession session, Path file, String command, int exitCode)
             throws IOException, SQLException, InterruptedException {
         String name = String.valueOf(file.getFileName());
@@ -169,11 +182,14 @@ public final class LateArchiving {
         if (result != Result.UNKNOWN) {
             return result == Result.PRESENT || (result == Result.DIFFERENT && !isSegment);
         }
-        // The mark also passes over a gap, which this segment might close.
+        // The mark also advances past a gap, which this segment might close, so a copy is kept.
         return hasBeenSeenTo(session, name) && (!isSegment || new UnconfirmedWal(on).keep(file));
     }
 
-    /** The primary after this one has, and many an archive refuses a file that it has. */
+    /**
+     * Returns true if the archive mark shows that the next primary has already archived the file. Many archives refuse
+     * a file that they already have.
+     */
     private boolean hasBeenSeenTo(ServerSession session, String name) throws IOException, SQLException {
         Optional<WalPosition> mark = new ArchiveMark(on).read();
         Optional<TimelineHistory> own = on.history().newest();
@@ -191,18 +207,12 @@ public final class LateArchiving {
     }
 
     private static String problem(int count, Waiting first, String obstacle) {
-        return "could not archive the WAL that is left from when this node was primary (files: " + count
-                + ", the first is "
-                + first.name() + "), so recovery from an earlier base backup may end there: " + obstacle
-                + "; it is tried again every minute, and "
-                + (first.isRescued()
-                        ? "the files wait in " + first.directory()
-                        : "wal_keep_size says for how long the files are kept");
+        return "could not archive the WAL left over from when this node was primary (files: " + count + ", the first is " + first.name() + "), so recovery from an earlier base backup may end there: " + obstacle + "; archiving is retried every minute, and " + (first.isRescued() ? "the files are kept in " + first.directory() : "wal_keep_size determines how long the files are kept");
     }
 
     private static List<String> told(int done) {
         return done == 0
                 ? List.of()
-                : List.of("archived what was left from when this node was primary (files: " + done + ")");
+                : List.of("archived the WAL left over from when this node was primary (files: " + done + ")");
     }
 }

@@ -19,24 +19,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * WAL that waits for the archive, and that pg_rewind removes because its source has it no more. It is kept in the state directory until
- * {@link LateArchiving} has archived it. Only segments that are the source's own past from their first byte to their last, and none goes back into
- * {@code pg_wal}: no recovery meets what the rewind has taken back. A rewind never fails of this.
+ * Preserves unarchived WAL that pg_rewind removes because its source no longer has it. The segments are kept in the
+ * state directory until {@link LateArchiving} has archived them. Only segments that belong entirely to the source's
+ * history are kept, and none is moved back into {@code pg_wal}, so recovery never encounters WAL that the rewind has
+ * undone. A failure here never fails the rewind.
  */
 public final class RescuedWal {
     private static final Logger LOG = LoggerFactory.getLogger(RescuedWal.class);
 
-    /** The node counts for nobody meanwhile. */
+    /** The time limit for copying segments. The node is unavailable to the cluster during that time. */
     private static final Duration COPYING = Duration.ofMinutes(1);
 
-    /** Where the first page of a segment says how long that is. */
+    /** The offset of the segment size in the header of a segment's first page. */
     private static final int SIZE_IN_HEADER = 32;
 
     private final ServerContext on;
     private final WalSegments wal;
     private final Path all;
 
-    /** Second names of files that PostgreSQL would write into again: nothing is archived from here. */
+    /** The directory with hard links to files that PostgreSQL would reuse. Nothing is archived from this directory. */
     private final Path held;
 
     public RescuedWal(ServerContext on) {
@@ -47,9 +48,9 @@ public final class RescuedWal {
     }
 
     /**
-     * Before pg_rewind, with the server down.
+     * Links or copies the unarchived segments. Called before pg_rewind, while the server is stopped.
      *
-     * @param theirs the timeline of its source
+     * @param theirs the timeline history of the rewind source
      */
     public void hold(TimelineHistory theirs, long segmentBytes, Deadline deadline) {
         try {
@@ -75,7 +76,7 @@ public final class RescuedWal {
             long room =
                     held.toFile().getUsableSpace() - on.settings().reserved().bytes();
             if (copying.hasPassed() || room < 2 * Files.size(file)) {
-                throw new IOException("there is no room or no time for a copy of " + name + " in " + all, otherVolume);
+                throw new IOException("not enough disk space or time to copy " + name + " to " + all, otherVolume);
             }
             Path part = held.resolve("part");
             on.writer().copy(file, part);
@@ -83,7 +84,10 @@ public final class RescuedWal {
         }
     }
 
-    /** After pg_rewind, however it has ended, and before a server starts: keeps what it has removed. */
+    /**
+     * Keeps the segments that pg_rewind has removed. Called after pg_rewind, whether or not it succeeded, and before a
+     * server starts.
+     */
     public void keepRemoved() {
         try {
             Optional<Path> place = place();
@@ -104,7 +108,10 @@ public final class RescuedWal {
         }
     }
 
-    /** pg_rewind empties a file in its place before it fetches that anew, and with it the held one. */
+    /**
+     * Returns true if the segment file has its full size. pg_rewind truncates a file in place before fetching it again,
+     * which also truncates the hard link.
+     */
     static boolean isWhole(Path segment) throws IOException {
         try (InputStream content = Files.newInputStream(segment)) {
             ByteBuffer header = ByteBuffer.wrap(content.readNBytes(SIZE_IN_HEADER + Integer.BYTES))
@@ -114,7 +121,10 @@ public final class RescuedWal {
         }
     }
 
-    /** Also what a rewind has left whose agent was ended: nobody knows what has been written into it since. */
+    /**
+     * Deletes the held links. This includes links left by a rewind whose agent was killed, because their content may
+     * have been overwritten since.
+     */
     void release() throws IOException {
         if (Files.exists(held)) {
             for (String name : new WalSegments(held).names()) {
@@ -126,8 +136,9 @@ public final class RescuedWal {
     }
 
     /**
-     * Laid out as {@code pg_wal} is, where some archive commands look for what comes next. Each database system has its own: after a restore
-     * nothing of the former one is archived. Empty while the data do not tell theirs.
+     * Returns the directory for rescued segments, or empty while the system identifier is unknown. It has the layout of
+     * {@code pg_wal}, because some archive commands look there for the next files. Each database system has its own
+     * directory, so that WAL of the previous system is not archived after a restore.
      */
     Optional<Path> place() {
         return DataDirectoryLook.systemIdentifier(on.files()).map(system -> all.resolve(Long.toUnsignedString(system)));
@@ -137,6 +148,6 @@ public final class RescuedWal {
         LOG.atWarn()
                 .addKeyValue("node", on.settings().node())
                 .addKeyValue("reason", failure.toString())
-                .log("WAL that is in no archive yet may be lost by the rewind: make a new base backup");
+                .log("could not preserve unarchived WAL, which the rewind may remove; take a new base backup");
     }
 }

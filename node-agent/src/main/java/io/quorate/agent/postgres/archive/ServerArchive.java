@@ -13,7 +13,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The WAL archive that this node's server feeds as a primary. Used by one thread but for {@link #mark}. */
+/**
+ * Maintains the WAL archive that this node's server writes to as a primary. Only one thread may use an instance, except
+ * for {@link #mark}.
+ */
 public final class ServerArchive {
     private static final Logger LOG = LoggerFactory.getLogger(ServerArchive.class);
 
@@ -26,8 +29,8 @@ public final class ServerArchive {
     }
 
     /**
-     * It has all WAL before this position, and the history files of all timelines up to this one; empty while that is not known. Callable from any
-     * thread.
+     * Returns the archive mark, or empty while it is unknown. The archive has all WAL before this position, and the
+     * history files of all timelines up to this one. May be called from any thread.
      */
     public Optional<WalPosition> mark() {
         return succession.mark();
@@ -38,17 +41,17 @@ public final class ServerArchive {
         succession.refreshMark();
     }
 
-    /** Ends the work of a primary when another node has been promoted. */
+    /** Stops the primary's archiving work when another node has been promoted. */
     public void standBy() {
         succession.disinherit();
     }
 
-    /** The primary says so of the archive. */
+    /** Stores the archive mark that the primary has reported. */
     public void heard(WalPosition whole) throws IOException {
         succession.heard(whole);
     }
 
-    /** Whether the next look should not wait for its time. Asks no server. */
+    /** Returns true if the next poll should run without waiting for its interval. Does not query the server. */
     public boolean isLookDue() throws IOException {
         return succession.isLookDue();
     }
@@ -59,17 +62,17 @@ public final class ServerArchive {
     }
 
     /**
-     * On the primary: sees to what those before it had not archived. Does nothing to a server that lets no session begin.
+     * Archives, on the primary, what previous primaries did not archive. Does nothing if no session can be opened.
      *
-     * @param promotions that are recorded
-     * @return what was done, as sentences
-     * @throws IOException when it cannot be seen to now; to be tried again
+     * @param promotions the promotions recorded in the Raft log
+     * @return messages that describe what was done
+     * @throws IOException if that is not possible now; the caller should retry
      */
     public List<String> look(List<Promotion> promotions, ArchiveReports reports, Duration limit) throws IOException {
         try (ServerSession session = on.sessions().open(Deadline.in(limit))) {
             return look(session, promotions, reports);
         } catch (SQLException refused) {
-            // Whoever looks at the server tells that.
+            // The server observer reports the connection failure.
             return List.of();
         }
     }
@@ -82,7 +85,7 @@ public final class ServerArchive {
                     LOG.atInfo().addKeyValue("node", on.settings().node()).log(what));
             return done;
         } catch (SQLException e) {
-            throw new IOException("the WAL archive cannot be looked after: " + e.getMessage(), e);
+            throw new IOException("could not reconcile the WAL archive: " + e.getMessage(), e);
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
             return List.of();

@@ -15,7 +15,10 @@ import java.util.List;
 final class UnconfirmedWal {
     private static final String TOPIC = "unconfirmed WAL";
 
-    /** Limits the disk space. Further segments remain unarchived, which is reported as a problem. */
+    /**
+     * The maximum number of copies, which limits the disk space used. Further segments remain unarchived, which is
+     * reported as a problem.
+     */
     private static final int MAX_SEGMENTS = 16;
 
     private final ServerContext on;
@@ -30,7 +33,7 @@ final class UnconfirmedWal {
         return directory;
     }
 
-    /** Returns false if the limit is reached or disk space is short. */
+    /** Keeps a copy of the segment. Returns false if the limit is reached or disk space is low. */
     boolean keep(Path segment) throws IOException {
         on.writer().makeDirectory(directory);
         long free =

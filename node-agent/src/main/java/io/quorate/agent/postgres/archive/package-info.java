@@ -1,4 +1,4 @@
-/** That the WAL archive is whole, whoever was primary when. */
+/** Keeps the WAL archive complete across changes of the primary. */
 @NullMarked
 package io.quorate.agent.postgres.archive;
 

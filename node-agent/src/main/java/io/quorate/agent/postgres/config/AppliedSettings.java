@@ -9,7 +9,7 @@ import java.util.Optional;
 public final class AppliedSettings {
     private AppliedSettings() {}
 
-    /** The one that a session shows; 0 for none. */
+    /** Returns the settings version that is in effect in the session, or 0 if there is none. */
     public static long inForce(ServerSession session) throws SQLException {
         return session.rows("SELECT current_setting('" + SettingsText.VERSION + "', true)")
                 .get(0)
@@ -19,7 +19,10 @@ public final class AppliedSettings {
                 .orElse(0L);
     }
 
-    /** Why the server goes on with earlier settings than the cluster has recorded; empty when it does not. */
+    /**
+     * Returns the reason why the server still uses older settings than the cluster has recorded, or empty if it does
+     * not.
+     */
     public static Optional<String> refusal(ServerContext on) throws IOException {
         return on.shared().refusal(SettingsText.of(on.shared().recorded()));
     }

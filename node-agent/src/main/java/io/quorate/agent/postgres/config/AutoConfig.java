@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * What {@code ALTER SYSTEM} has written ({@code postgresql.auto.conf}). PostgreSQL reads it after every other file, so a setting
- * of Quorate's in it would win; pg_rewind and pg_basebackup bring the file of another node.
+ * The content of {@code postgresql.auto.conf}, which {@code ALTER SYSTEM} writes. PostgreSQL reads this file last, so a
+ * parameter in it would override one that Quorate manages. pg_rewind and pg_basebackup copy the file from another node.
  *
- * @param kept the raw text without the settings that no node may have
- * @param removed those
+ * @param kept the raw text without the settings that are not allowed on any node
+ * @param removed the settings that were removed from the text
  */
 record AutoConfig(String kept, List<ForeignSetting> removed) {
-    /** For people. */
+    /** The name of this file's source in messages. */
     static final String AUTHOR = "ALTER SYSTEM";
 
     AutoConfig {

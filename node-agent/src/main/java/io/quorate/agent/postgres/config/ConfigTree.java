@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A configuration file of the user's and all that it includes, in the order in which PostgreSQL reads them. */
+/** Reads a user's configuration file and all files that it includes, in the order in which PostgreSQL reads them. */
 public final class ConfigTree {
-    /** PostgreSQL's own limit. */
+    /** The maximum include depth, which is PostgreSQL's own limit. */
     private static final int DEEPEST = 10;
 
     private static final ConfigLine NOTHING = new ConfigLine("", "", 0, 0);
@@ -23,16 +23,23 @@ public final class ConfigTree {
 
     private ConfigTree() {}
 
-    /** @param file in which it stands */
+    /**
+     * One line of a configuration file.
+     *
+     * @param file the file that contains the line
+     */
     public record Line(Path file, int number, ConfigLine content) {
-        /** What it includes and PostgreSQL does not start without, if it is not there. */
+        /** Returns the included path if it does not exist and PostgreSQL would refuse to start without it. */
         public Optional<Path> missing() {
             return content.name().equals("include_if_exists")
                     ? Optional.empty()
                     : included().filter(Files::notExists);
         }
 
-        /** The file or directory that it includes; empty when it includes none, or one whose name is not text in UTF-8. */
+        /**
+         * Returns the file or directory that this line includes. Returns empty if it includes none, or if the name is
+         * not valid UTF-8.
+         */
         Optional<Path> included() {
             String name = RawText.readable(content.value());
             if (!content.isInclude()
@@ -48,14 +55,17 @@ public final class ConfigTree {
         }
     }
 
-    /** Nothing of a file that is not there, or may not be read: PostgreSQL says so, if it is a mistake. */
+    /**
+     * Returns the lines of the file and of its includes. A missing or unreadable file contributes no lines; PostgreSQL
+     * reports it if it is an error.
+     */
     public static List<Line> linesOf(Path file) throws IOException {
         ConfigTree tree = new ConfigTree();
         tree.add(file, 0);
         return List.copyOf(tree.lines);
     }
 
-    /** The raw text of a file, with what it includes in the place of the lines that include it. */
+    /** Returns the raw text of a file, with each include directive replaced by the included content. */
     static String whole(Path file) throws IOException {
         StringBuilder text = new StringBuilder();
         append(file, 0, text);
@@ -67,7 +77,7 @@ public final class ConfigTree {
             Line read = new Line(file, 0, ConfigLine.parse(line).orElse(NOTHING));
             Optional<Path> named = read.included();
             if (named.isEmpty() || read.missing().isPresent() || depth == DEEPEST) {
-                // PostgreSQL says what is wrong with it.
+                // Keep the line. If it is an invalid include, PostgreSQL reports the error.
                 text.append(ConfigText.movedFrom(RawText.of(String.valueOf(file.getParent())), line));
                 continue;
             }
@@ -102,7 +112,11 @@ public final class ConfigTree {
         return included.isPresent() ? filesOf(included.get(), line.content().name()) : List.of();
     }
 
-    /** @param how the word that includes it: a directory stands for some of its files */
+    /**
+     * Returns the files that an include directive refers to.
+     *
+     * @param how the directive; {@code include_dir} selects the {@code .conf} files in the directory
+     */
     static List<Path> filesOf(Path included, String how) throws IOException {
         if (!how.equals("include_dir")) {
             return List.of(included);

@@ -16,9 +16,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What users have said of TLS: in the node's own file, in the settings of all nodes, and by ALTER SYSTEM. Pure, once it is read.
+ * The TLS parameters that users have set in the node's own configuration file, in the cluster-wide parameters, and with
+ * ALTER SYSTEM.
  *
- * @param values by name in lower case, as the next start takes them
+ * @param values the values by lower-case name, as the next server start will use them
  */
 record ConfiguredTls(Map<String, String> values) {
     private static final String PREFIX = "ssl";
@@ -26,10 +27,10 @@ record ConfiguredTls(Map<String, String> values) {
     static final String KEY = "ssl_key_file";
     private static final Set<String> ON = Set.of("on", "true", "tru", "tr", "t", "yes", "ye", "y", "1");
 
-    /** Where PostgreSQL looks for a certificate when nobody says where it is. */
+    /** The default name of the certificate file in PostgreSQL. */
     private static final String USUAL_CERTIFICATE = "server.crt";
 
-    /** Parameters that name a file or a directory. */
+    /** The parameters that name a file or a directory. */
     private static final List<String> PLACES =
             List.of(CERTIFICATE, KEY, "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file");
 
@@ -38,7 +39,9 @@ record ConfiguredTls(Map<String, String> values) {
     }
 
     /**
-     * @param shared the file with the settings that are the same on all nodes
+     * Reads the TLS parameters from all three sources.
+     *
+     * @param shared the file with the cluster-wide parameters
      * @param data the data directory
      */
     static ConfiguredTls read(Path userConfig, Path shared, Path data) throws IOException {
@@ -55,10 +58,10 @@ record ConfiguredTls(Map<String, String> values) {
     }
 
     /**
-     * What stands before the users' lines. Who has set a certificate, or has one where PostgreSQL looks for it, keeps it, and the key that goes
-     * with it.
+     * Returns the default TLS parameters, which are placed before the user's configuration. If the user has configured
+     * a certificate, or has one at PostgreSQL's default path, that certificate and its key stay in use.
      *
-     * @param own this node's key and certificate; without them PostgreSQL's defaults hold
+     * @param own the file with this node's key and certificate; without it, PostgreSQL's defaults apply
      */
     String defaults(Optional<Path> own, Path data) {
         if (own.isEmpty()) {
@@ -77,7 +80,11 @@ record ConfiguredTls(Map<String, String> values) {
         return isSet || (isSwitchedOn() && Files.exists(data.resolve(USUAL_CERTIFICATE)));
     }
 
-    /** @param hasOwn the node has a certificate: then it is on unless somebody says otherwise */
+    /**
+     * Returns true if TLS is disabled.
+     *
+     * @param hasOwn true if the node has its own certificate, in which case TLS is enabled unless the user disables it
+     */
     boolean isOff(boolean hasOwn) {
         return values.containsKey(PREFIX) ? !isSwitchedOn() : !hasOwn;
     }
@@ -86,14 +93,14 @@ record ConfiguredTls(Map<String, String> values) {
         return ON.contains(values.getOrDefault(PREFIX, "").toLowerCase(Locale.ROOT));
     }
 
-    /** The users' certificate; empty when they have none, or want no TLS. */
+    /** Returns the user's certificate, or empty if there is none or the user has disabled TLS. */
     Optional<Path> certificate(Path data) {
         return !isOff(true) && hasCertificate(data)
                 ? place(values.getOrDefault(CERTIFICATE, USUAL_CERTIFICATE), data)
                 : Optional.empty();
     }
 
-    /** Files and directories that the server reads for this. */
+    /** Returns the files and directories that the server reads for TLS. */
     List<Path> places(Path data) {
         List<Path> places = new ArrayList<>();
         certificate(data).ifPresent(places::add);

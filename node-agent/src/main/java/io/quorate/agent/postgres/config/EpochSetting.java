@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * {@code SHOW quorate.epoch}: the primacy that a server belongs to, for applications that fence what lies outside the database by it. It
- * decides nothing here.
+ * Handles the parameter {@code quorate.epoch}, which shows the epoch that a server belongs to. Applications can use it
+ * as a fencing token for resources outside the database. Quorate makes no decisions based on it.
  */
 public final class EpochSetting {
     public static final String NAME = "quorate.epoch";
@@ -26,7 +26,10 @@ public final class EpochSetting {
         return ConfigText.setting(NAME, epoch.toString());
     }
 
-    /** A file that cannot be understood tells none: a number too low makes an application refuse, and never obey, an old primary. */
+    /**
+     * Reads the epoch from the file. An unparsable file yields no epoch, which is safe: a number that is too low makes
+     * an application reject a primary, and never accept an old one.
+     */
     public static Epoch lastIn(Path file) throws IOException {
         try {
             Matcher matcher = FORM.matcher(new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1));
@@ -36,7 +39,7 @@ public final class EpochSetting {
         }
     }
 
-    /** From what a session shows; none when it shows no number. */
+    /** Parses the value that a session shows. Returns no epoch if the value is not a number. */
     public static Epoch of(Optional<String> shown) {
         try {
             long number = shown.map(Long::parseLong).orElse(0L);

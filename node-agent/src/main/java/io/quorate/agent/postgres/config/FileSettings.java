@@ -8,10 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What this node's configuration files say besides Quorate's own, as PostgreSQL has read them, and what of it no node may have. Pure.
+ * The settings in this node's configuration files other than Quorate's own, as PostgreSQL has read them. Determines
+ * which of them are not allowed on any node.
  *
- * @param bySystem what ALTER SYSTEM has written, which wins over everything
- * @param byUser from the user's own file and what it includes, in the order in which it is read
+ * @param bySystem the settings written by ALTER SYSTEM, which override all other files
+ * @param byUser the settings from the user's own file and its includes, in reading order
  */
 record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) {
     private static final String LIST = "synchronous_standby_names";
@@ -22,9 +23,10 @@ record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) 
     }
 
     /**
-     * What ALTER SYSTEM has to lose.
+     * Returns the ALTER SYSTEM settings that must be reset.
      *
-     * @param isPrimary then for whom commits wait is put right by whoever proves that they do, and sees the other list in force
+     * @param isPrimary if true, synchronous_standby_names is left out: the code that confirms that commits wait for
+     *     standbys sees the wrong list in effect and repairs it
      */
     List<ForeignSetting> toTakeBack(boolean isPrimary) {
         return bySystem.stream()
@@ -33,17 +35,20 @@ record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) 
                 .toList();
     }
 
-    /** Whether somebody had commits wait for others, or nobody. */
+    /**
+     * Returns true if the setting is synchronous_standby_names, which changes or disables the standbys that commits
+     * wait for.
+     */
     static boolean isList(ForeignSetting setting) {
         return setting.name().equalsIgnoreCase(LIST);
     }
 
-    /** Names that can have floors. */
+    /** Returns the names of the parameters that have a required minimum value. */
     static Iterable<String> lowest() {
         return SettingsRules.FLOORS.keySet();
     }
 
-    /** A file that is read after the user's. */
+    /** Returns the content of the file that enforces the minimum values. PostgreSQL reads it after the user's file. */
     String floors() {
         Map<String, String> floors = new TreeMap<>();
         refused().forEach(setting -> {
@@ -57,7 +62,7 @@ record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) 
         return text.toString();
     }
 
-    /** For people: what they have written and is not so. */
+    /** Returns a message for each user setting that is overridden and has no effect. */
     List<String> withoutEffect() {
         List<String> problems = new ArrayList<>();
         refused()
@@ -66,7 +71,7 @@ record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser) 
         return problems;
     }
 
-    /** Of each name only the last one counts. */
+    /** Returns the user settings that are not allowed. Only the last occurrence of each name counts. */
     private List<ForeignSetting> refused() {
         Map<String, ForeignSetting> last = new LinkedHashMap<>();
         byUser.forEach(setting -> last.put(setting.name(), setting));

@@ -3,17 +3,17 @@ package io.quorate.agent.postgres.config;
 import java.util.Optional;
 
 /**
- * A parameter that somebody else than Quorate has set on this node alone.
+ * A parameter that was set on this node only, outside Quorate.
  *
- * @param source for people: who, or which file
+ * @param source the command or file that set the parameter, for messages
  */
 record ForeignSetting(String name, String value, String source) {
-    /** Why no node may have it; empty when it may. */
+    /** Returns the reason why this setting is not allowed on any node, or empty if it is allowed. */
     Optional<String> refusal() {
         return SettingsRules.refusal(name, value);
     }
 
-    /** As a person would write it. */
+    /** Formats the setting in configuration file syntax, followed by its source. */
     @Override
     public String toString() {
         return name + " = '" + value + "' (" + source + ")";

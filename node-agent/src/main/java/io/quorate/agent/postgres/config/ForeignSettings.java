@@ -20,16 +20,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts right what somebody has set on this node past Quorate: by ALTER SYSTEM, in the user's own file, or in Quorate's. An acknowledged write
- * would not be sure to survive some of it. A running server is told to read its files again, and not waited for.
+ * Reverts disallowed settings that were made on this node outside Quorate: with ALTER SYSTEM, in the user's own file,
+ * or in Quorate's files. Some of them could cause acknowledged writes to be lost. A running server is asked to reload
+ * its configuration, without waiting for the reload.
  */
 public final class ForeignSettings {
     private static final Logger LOG = LoggerFactory.getLogger(ForeignSettings.class);
 
-    /** Of what somebody has written and is not so. */
+    /** The problem topic for user settings that have no effect. */
     static final String TOPIC = "overridden";
 
-    /** Values and paths byte by byte: they may be in any encoding, and the whole answer would be refused. */
+    /**
+     * Queries the settings in all files. Values and paths are fetched as bytes, because they may be in any encoding and
+     * an invalid one would fail the whole query.
+     */
     private static final String LINES = "SELECT name, encode(textsend(setting), 'hex'),"
             + " encode(textsend(sourcefile), 'hex') FROM pg_file_settings"
             + " WHERE name IS NOT NULL AND setting IS NOT NULL AND sourcefile IS NOT NULL ORDER BY seqno";
@@ -43,7 +47,11 @@ public final class ForeignSettings {
         this.on = on;
     }
 
-    /** @return what was taken back, as sentences */
+    /**
+     * Resets the disallowed settings, and reports those that have no effect.
+     *
+     * @return a message for each setting that was reset
+     */
     public List<String> takeBack(ServerSession session, boolean isInRecovery) throws IOException, SQLException {
         FileSettings found = read(session);
         List<String> done = new ArrayList<>();
@@ -61,23 +69,28 @@ public final class ForeignSettings {
         return done;
     }
 
-    /** Of a server that somebody else has started. */
+    /** Returns a problem for each disallowed command-line setting of a server that the agent did not start. */
     private List<String> byCommand(ServerSession session) throws SQLException {
         return session.rows(BY_COMMAND).stream()
                 .map(row -> new ForeignSetting(
                         row.get(0).orElse(""), row.get(1).orElse(""), "the running server's command line"))
                 .filter(setting -> setting.refusal().isPresent())
-                .map(setting -> setting + " holds until this node is restarted ('clusterctl restart'): "
-                        + setting.refusal().orElse(""))
+                .map(setting -> setting + " stays in effect until this node is restarted ('clusterctl restart'): " + setting.refusal().orElse(""))
                 .toList();
     }
 
-    /** True when the user's file makes too little of something, that was put right, and the server has to read it. */
+    /**
+     * Overrides values in the user's file that are below their required minimum. Returns true if the overrides changed,
+     * so that the server must reload.
+     */
     public boolean raise(ServerSession session) throws IOException, SQLException {
         return writeFloors(read(session));
     }
 
-    /** The same after a start that has failed: true when another attempt makes sense. */
+    /**
+     * Overrides values below their required minimum after a failed server start. Returns true if another start attempt
+     * is worthwhile.
+     */
     public boolean raiseForStart(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         List<ForeignSetting> configured = new ArrayList<>();
         for (String name : FileSettings.lowest()) {
@@ -108,7 +121,7 @@ public final class ForeignSettings {
                 own.put(name, value);
             }
         }
-        // Nobody has to know that he has written what holds anyway.
+        // Do not report a user setting that has the same value as Quorate's own.
         byUser.removeIf(setting ->
                 OwnedSettings.includes(setting.name()) && setting.value().equals(own.get(setting.name())));
         return new FileSettings(bySystem, byUser);
@@ -118,7 +131,10 @@ public final class ForeignSettings {
         return RawText.readable(HexFormat.of().parseHex(hex.orElse("")));
     }
 
-    /** By PostgreSQL itself, which keeps others from writing the file meanwhile. Where it is told to refuse ALTER SYSTEM nobody else does. */
+    /**
+     * Resets a setting with ALTER SYSTEM, so that PostgreSQL prevents concurrent writes to the file. If the server
+     * refuses ALTER SYSTEM, the file is edited directly, because no other session can write it either.
+     */
     private void takeBack(ServerSession session, ForeignSetting setting) throws IOException {
         if (FileSettings.isList(setting)) {
             on.live().doubtWaiting();
@@ -130,9 +146,9 @@ public final class ForeignSettings {
         }
     }
 
-    /** In the log, and in the cluster's status for a while. */
+    /** Reports a reset setting in the agent log and, for a limited time, in the cluster status. */
     String tellTakenBack(ForeignSetting setting) {
-        String what = "took back " + setting + ": " + setting.refusal().orElse("it is Quorate's");
+        String what = "reset " + setting + ": " + setting.refusal().orElse("the parameter is managed by Quorate");
         LOG.atWarn().addKeyValue("node", on.settings().node()).log(what);
         on.problems().tellForAWhile(ProblemCode.SETTING_REVERTED.remark(what));
         return what;

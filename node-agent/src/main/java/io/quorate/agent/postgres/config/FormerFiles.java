@@ -16,13 +16,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where a server had its configuration before it came under Quorate, as PostgreSQL finds it: by the command line, then by ALTER SYSTEM, then by
- * its file, then beside that. The files that initdb has made lie in the data directory also where the server never read them.
+ * Locates the configuration files that a server used before adoption, in PostgreSQL's order of precedence: the command
+ * line, ALTER SYSTEM, the configuration file, and then the default location. The files that initdb created remain in
+ * the data directory even if the server never read them.
  */
 public final class FormerFiles {
     private static final String CONFIG = "config_file";
     private static final Set<String> PLACES = Set.of(StartOptions.DIRECTORY, CONFIG);
-    private static final String START_ONCE = "; if the data were moved, start the server there once and stop it";
+    private static final String START_ONCE = "; if the data directory was moved, start and stop the server once in its new location";
 
     private final ServerFiles files;
     private final Path options;
@@ -33,8 +34,11 @@ public final class FormerFiles {
     }
 
     /**
-     * @param file need not exist
-     * @param doubt why the server may have had another one, for people; empty when it had this one
+     * A configuration file that the server probably used.
+     *
+     * @param file the path, which need not exist
+     * @param doubt a message that explains why the server may have used another file, or empty if it certainly used
+     *     this one
      */
     public record Source(Path file, String doubt) {
         boolean isReadable() {
@@ -48,27 +52,33 @@ public final class FormerFiles {
         return named.isPresent() ? named(named.get(), standard.file()) : standard;
     }
 
-    /** Where there is no such file, the server had another one: it does not start without. */
+    /**
+     * Locates pg_hba.conf. If the file does not exist, the server must have used another one, because it cannot start
+     * without it.
+     */
     public Source hba() throws IOException {
         Source found = find("hba_file", "pg_hba.conf");
         return found.doubt().isEmpty() && !Files.isReadable(found.file())
-                ? new Source(found.file(), "there is no " + found.file() + " that can be read")
+                ? new Source(found.file(), "file " + found.file() + " is missing or unreadable")
                 : found;
     }
 
-    /** The server starts without one. */
+    /** Locates pg_ident.conf. A server can start without this file. */
     public Source ident() throws IOException {
         return find("ident_file", "pg_ident.conf");
     }
 
-    /** What the command line set besides the places of these files; it won over all of them. */
+    /**
+     * Returns the parameters from the command line, other than the locations of these files. They overrode all
+     * configuration files.
+     */
     public List<ConfigTree.Line> options() throws IOException {
         return all().stream()
                 .filter(line -> !PLACES.contains(line.content().name()))
                 .toList();
     }
 
-    /** None of a start by an agent. */
+    /** Returns all parameters from the last command line, or none if an agent started the server. */
     private List<ConfigTree.Line> all() throws IOException {
         Map<String, String> given = StartOptions.read(options);
         List<ConfigTree.Line> lines = new ArrayList<>();
@@ -79,7 +89,10 @@ public final class FormerFiles {
         return lines;
     }
 
-    /** Its file goes with the agent's state directory; what the agent has put into the data directory stays. */
+    /**
+     * Returns true if the configuration file is one that an agent generated. That file disappears with the agent's
+     * state directory, but the files that the agent put into the data directory remain.
+     */
     private boolean isAgents(String config) throws IOException {
         Optional<Path> file = absolute(config);
         if (file.isPresent() && Files.isReadable(file.get())) {
@@ -104,14 +117,15 @@ public final class FormerFiles {
         if (!config.doubt().isEmpty()) {
             return new Source(standard.file(), config.doubt());
         }
-        // Without one of these the server did not start: something has not come along.
+        // The server could not have started without these files, so a missing one was left behind when the data was
+        // moved.
         Optional<Path> missing = Files.isReadable(config.file())
                 ? lines.stream().flatMap(line -> line.missing().stream()).findFirst()
                 : Optional.of(config.file());
         return missing.isPresent()
                 ? new Source(
                         standard.file(),
-                        "there is no " + missing.get() + " that can be read, which may name another " + name)
+                        "file " + missing.get() + " is missing or unreadable, and it may specify another " + name)
                 : standard;
     }
 
@@ -129,13 +143,13 @@ public final class FormerFiles {
         }
         return new Source(
                 standard,
-                line.file() + " says " + line.content().name() + " = '" + RawText.readable(value) + "', "
-                        + (value.startsWith("/")
-                                ? "which cannot be read here"
-                                : "which depends on where the server was started"));
+                line.file() + " sets " + line.content().name() + " = '" + RawText.readable(value) + "', " + (value.startsWith("/") ? "which is not readable on this machine" : "which is relative to the directory in which the server was started"));
     }
 
-    /** In the directory that the server was started with, which may hold its configuration alone. */
+    /**
+     * Returns the default location of a file: the directory given with -D at the last start, which may contain only
+     * configuration.
+     */
     private Source standard(String name) throws IOException {
         Path own = files.data().resolve(name);
         String value = last(all(), StartOptions.DIRECTORY)
@@ -143,19 +157,19 @@ public final class FormerFiles {
                 .orElse("");
         Optional<Path> directory = absolute(value);
         if (directory.isEmpty()) {
-            // Somebody was beside it, or in it.
+            // A relative path is accepted if the server was started from the data directory or its parent.
             boolean isOwn = value.isEmpty() || value.equals(".") || files.data().endsWith(RawText.readable(value));
             return new Source(
-                    own, isOwn ? "" : options + " names the directory " + RawText.readable(value) + START_ONCE);
+                    own, isOwn ? "" : options + " refers to the relative directory " + RawText.readable(value) + START_ONCE);
         }
         if (Files.isDirectory(directory.get())) {
-            // Another data directory is the one that this is a copy of.
+            // If the directory is another data directory, this one is a copy of it.
             boolean hasData = Files.exists(directory.get().resolve("PG_VERSION"))
                     || Files.isSameFile(directory.get(), files.data());
             return new Source(hasData ? own : directory.get().resolve(name), "");
         }
         return new Source(
-                own, options + " names the directory " + directory.get() + ", which is not there" + START_ONCE);
+                own, options + " refers to the directory " + directory.get() + ", which does not exist" + START_ONCE);
     }
 
     private static Optional<Path> absolute(String raw) {

@@ -5,8 +5,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The other files that a raw pg_hba.conf names: names of databases and roles behind an at sign, and, from PostgreSQL 16 on, whole lines by
- * include. PostgreSQL looks for them beside the file that names them. Reads words as PostgreSQL does (src/backend/libpq/hba.c, next_token).
+ * Rewrites the references to other files in a raw pg_hba.conf: lists of databases and roles after an at sign and, since
+ * PostgreSQL 16, include directives. PostgreSQL resolves them relative to the referring file. Tokens are read as
+ * PostgreSQL reads them (src/backend/libpq/hba.c, next_token).
  */
 final class HbaIncludes {
     static final Set<String> INCLUDING = Set.of("include", "include_dir", "include_if_exists");
@@ -24,7 +25,7 @@ final class HbaIncludes {
         this.text = text;
     }
 
-    /** The same lines, to be read from another directory: relative names become absolute. */
+    /** Returns the text with relative file names made absolute, so that it can be read from another directory. */
     static String movedFrom(String directory, String text) {
         HbaIncludes includes = new HbaIncludes(directory, text);
         int at = 0;
@@ -53,13 +54,16 @@ final class HbaIncludes {
         return end;
     }
 
-    /** A line goes on in the next one after a backslash, in the midst of anything. */
+    /**
+     * Returns the position after a line continuation at the given position, or the same position if there is none. A
+     * backslash can continue a line anywhere.
+     */
     private int behindContinuation(int at) {
         Matcher continuation = CONTINUATION.matcher(text).region(at, text.length());
         return continuation.lookingAt() ? continuation.end() : at;
     }
 
-    /** Of the word, or of the comment, that begins there. */
+    /** Returns the end of the token or comment that begins at the given position. */
     private int endOf(int start, boolean isWord) {
         boolean isQuoted = false;
         int at = start;
@@ -79,7 +83,8 @@ final class HbaIncludes {
         String meant = unquoted(written);
         words++;
         firstWord = words == 1 ? meant : firstWord;
-        // One that is cut by the end of a line keeps its place: other lines would get other numbers.
+        // A token that is split by a line continuation is left unchanged, because rewriting it would change the numbers
+        // of the following lines.
         if (!CONTINUATION.matcher(written).find()) {
             if (written.startsWith("@") && meant.length() > 1 && meant.charAt(1) != '/') {
                 return "@" + absolute(meant.substring(1));
@@ -95,7 +100,7 @@ final class HbaIncludes {
         return '"' + (directory + "/" + name).replace("\"", "\"\"") + '"';
     }
 
-    /** Two quotes within quotes are one. */
+    /** Removes the quotes from a token. Inside quotes, two double quotes stand for one. */
     static String unquoted(String written) {
         StringBuilder meant = new StringBuilder();
         boolean isQuoted = false;

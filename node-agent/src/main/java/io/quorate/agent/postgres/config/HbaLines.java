@@ -10,35 +10,41 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A raw pg_hba.conf or pg_ident.conf, line by line, so that each line means the same on every node: without comments, and with the names from
- * other files in the place of those files. Reads words as PostgreSQL does (src/backend/libpq/hba.c, next_token).
+ * Normalizes a raw pg_hba.conf or pg_ident.conf into lines that have the same meaning on every node. Comments are
+ * removed, and references to other files are replaced by their content. Tokens are read as PostgreSQL reads them
+ * (src/backend/libpq/hba.c, next_token).
  */
 public final class HbaLines {
     private static final String BLANKS = " \t\r";
 
-    /** PostgreSQL's own limit. */
+    /** The maximum include depth, which is PostgreSQL's own limit. */
     private static final int DEEPEST = 10;
 
     private final List<Line> lines = new ArrayList<>();
 
     private HbaLines() {}
 
-    /** @param text raw, with one blank between its words; empty when it names a list that nobody is in, and so fits nobody */
+    /**
+     * One normalized line.
+     *
+     * @param text the raw text with one space between fields; empty if the line refers to an empty list and therefore
+     *     matches nothing
+     */
     public record Line(Path file, int number, String text) {
         public String place() {
             return file + ":" + number;
         }
 
-        /** Only the server's own machine comes that way. */
+        /** Returns true for a rule for Unix-domain sockets, which only clients on the server's own machine can use. */
         public boolean isOfSocket() {
             return text.startsWith("local ");
         }
     }
 
     /**
-     * Nothing of a file that is not there.
+     * Reads the lines of a file. A missing file has no lines.
      *
-     * @throws IOException when a file cannot be read; the message names it
+     * @throws IOException if a file cannot be read; the message names the file
      */
     public static List<Line> of(Path file) throws IOException {
         HbaLines read = new HbaLines();
@@ -80,7 +86,7 @@ public final class HbaLines {
         }
     }
 
-    /** Each is a list of words with commas between them. */
+    /** Splits a line into fields. Each field is a comma-separated list of tokens. */
     private static List<String> fields(Line line, int depth) throws IOException {
         String text = line.text();
         List<String> fields = new ArrayList<>();
@@ -104,7 +110,7 @@ public final class HbaLines {
         return fields;
     }
 
-    /** Nobody is in some lists. */
+    /** Joins two parts of a list with a comma. Either part may be empty. */
     private static String listed(String before, String word) {
         return before + (before.isEmpty() || word.isEmpty() ? "" : ",") + word;
     }
@@ -119,7 +125,10 @@ public final class HbaLines {
         return at;
     }
 
-    /** The names in the file that a word with an at sign names; any other word as it is. */
+    /**
+     * Expands a token that starts with an at sign to the names in the file that it refers to. Any other token is
+     * returned unchanged.
+     */
     private static String named(Line line, String word, int depth) throws IOException {
         if (!word.startsWith("@") || word.length() == 1) {
             return word;
@@ -137,13 +146,13 @@ public final class HbaLines {
         try {
             return line.file().resolveSibling(RawText.readable(HbaIncludes.unquoted(word)));
         } catch (InvalidPathException inThisLocale) {
-            throw new IOException(line.place() + " names a file that cannot be found in this locale", inThisLocale);
+            throw new IOException(line.place() + " refers to a file whose name is not valid in this locale", inThisLocale);
         }
     }
 
     private static Path readable(Line line, Path file, int depth) throws IOException {
         if (depth > DEEPEST || !Files.isRegularFile(file) || !Files.isReadable(file)) {
-            throw new IOException(line.place() + " names " + file + ", which cannot be read");
+            throw new IOException(line.place() + " refers to " + file + ", which could not be read");
         }
         return file;
     }

@@ -7,12 +7,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A line for which PostgreSQL refuses the whole pg_hba.conf, as it lies there now.
+ * An invalid line that makes PostgreSQL reject the whole pg_hba.conf as it currently is on disk.
  *
- * @param file another one that the server's includes (from version 16 on); else empty
+ * @param file the included file that contains the line (PostgreSQL 16 and later), or empty for pg_hba.conf itself
  */
 public record HbaMistake(Optional<String> file, int line, String error) {
-    /** A line that is read and cannot match, such as hostssl without TLS, has an error and a type. */
+    /**
+     * Queries the invalid lines. A line that is valid but can never match, such as hostssl without TLS, has both an
+     * error and a type, and is excluded.
+     */
     private static final String QUERY = "SELECT "
             + TextOfFile.bytes("NULLIF(to_jsonb(r) ->> 'file_name', current_setting('hba_file'))") + ", line_number, "
             + TextOfFile.bytes("error") + " FROM pg_hba_file_rules r WHERE error IS NOT NULL AND type IS NULL";
@@ -22,7 +25,7 @@ public record HbaMistake(Optional<String> file, int line, String error) {
                 .map(row -> new HbaMistake(
                         TextOfFile.read(row.get(0)),
                         row.get(1).map(Integer::parseInt).orElse(0),
-                        TextOfFile.read(row.get(2)).orElse("cannot be read")))
+                        TextOfFile.read(row.get(2)).orElse("could not be parsed")))
                 .toList();
     }
 }

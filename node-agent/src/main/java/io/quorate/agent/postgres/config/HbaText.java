@@ -9,33 +9,46 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The texts of {@code pg_hba.conf} and {@code pg_ident.conf}. Closed, only the agent (over the private socket) and the other
- * nodes get in; open, the user's lines follow. No line of Quorate's trusts anybody.
+ * Builds the content of {@code pg_hba.conf} and {@code pg_ident.conf}. In the closed form, only the agent (over the
+ * private socket) and the other nodes can connect. In the open form, the user's rules follow. None of Quorate's rules
+ * uses {@code trust} authentication.
  */
 public final class HbaText {
-    /** Shows in a session whether clients are admitted. */
+    /** The custom parameter that shows whether the server accepts client connections. */
     static final String ADMISSION_SETTING = "quorate.admits_clients";
 
-    /** What the user's file begins with where nothing else is known: any role, from anywhere, with its password. Nobody has written it. */
+    /**
+     * The initial content of the user's pg_hba.conf file if no other rules are known: any role may connect from any
+     * address with its password. This exact text means that the user has not edited the file.
+     */
     static final String DEFAULT_USER_LINES = """
             # Who may connect while this node serves clients (pg_hba.conf's syntax). Yours to change.
             host all all all scram-sha-256
             """;
 
-    /** Behind these no line for clients counts. They end those of a server that was there before Quorate, which let in nobody else. */
+    /**
+     * The rules that reject all remaining connections, so that later rules have no effect. They terminate the rules of
+     * an adopted server, which accepted no other clients.
+     */
     public static final List<String> CLOSING = List.of("host all all all reject", "host replication all all reject");
 
-    /** Among the lines of all nodes it says that each node has others of its own, which cannot be the same everywhere. No client has that address. */
+    /**
+     * A marker among the cluster-wide rules. It means that each node has additional rules of its own, which cannot be
+     * the same on all nodes. No client has this address.
+     */
     public static final String EACH_ITS_OWN = "host all all 255.255.255.255/32 reject";
 
     private static final String NO_USER_LINES_YET =
             "# The other nodes have lines of their own here. Nobody gets in until this node has them, too.\n";
 
-    /** In the place of {@link #DEFAULT_USER_LINES} where those are among the lines of all nodes. */
+    /** The text used instead of {@link #DEFAULT_USER_LINES} when the cluster-wide rules contain {@link #CLOSING}. */
     private static final String CLOSED_USER_LINES =
             "# The lines of all nodes say who may connect, and refuse everybody else: see 'clusterctl settings show'.\n";
 
-    /** For the data directory itself, which may be given back one day: its owner gets in where it runs. */
+    /**
+     * The pg_hba.conf for the data directory itself, which may be detached from Quorate later. It allows the owner to
+     * connect locally.
+     */
     public static final String DEFAULT_LINES = "local all all peer\n" + DEFAULT_USER_LINES;
 
     private static final List<String> CLOSED =
@@ -45,7 +58,10 @@ public final class HbaText {
 
     private static final String BEFORE_USER_LINES = LegacyText.HBA_USER_RULES_MARKER;
 
-    /** Whoever has not been let in before this is refused, whatever follows. The blank line ends one that was to go on. */
+    /**
+     * The rules that reject every connection not matched earlier, whatever follows them. The blank line ends a
+     * preceding line continuation.
+     */
     private static final String DEAD_END = """
 
             local all all reject
@@ -56,7 +72,11 @@ public final class HbaText {
 
     private HbaText() {}
 
-    /** @param sharedLines those that are the same on all nodes */
+    /**
+     * Returns the initial content of the user's pg_hba.conf file.
+     *
+     * @param sharedLines the cluster-wide rules
+     */
     static String newUserLines(List<String> sharedLines) {
         if (sharedLines.containsAll(CLOSING)) {
             return CLOSED_USER_LINES;
@@ -65,8 +85,9 @@ public final class HbaText {
     }
 
     /**
-     * Nodes are let in without TLS, too: one whose agent is older, or has no certificate, could not follow otherwise, and neither could anybody while
-     * somebody has switched {@code ssl} off. Who connects demands TLS where it is known to be there, and no password is ever sent.
+     * Returns the rules that admit only the agent and the other nodes. Nodes may also connect without TLS. Otherwise a
+     * node with an older agent or without a certificate could not replicate, and no node could while {@code ssl} is
+     * off. The connecting node requires TLS whenever it is known to be available, and no password is ever sent.
      */
     static String closed() {
         return "# Written by Quorate, and not kept.\n"
@@ -79,9 +100,9 @@ public final class HbaText {
     }
 
     /**
-     * The whole text, raw as both parts of it are.
+     * Returns the complete pg_hba.conf that accepts clients. The result is raw text, like both arguments.
      *
-     * @param sharedLines those that are the same on all nodes: the first line that fits a client counts
+     * @param sharedLines the cluster-wide rules; they precede the user's rules, and the first matching rule applies
      */
     static String open(String sharedLines, String userLines) {
         List<String> shared = ConfigText.lines(sharedLines);
@@ -94,19 +115,28 @@ public final class HbaText {
                 + (counting.isEmpty() || counting.endsWith("\n") ? "" : "\n");
     }
 
-    /** How many lines of an open text come before the user's first; all of another one's. */
+    /**
+     * Returns the number of lines before the user's first rule, or the total number of lines if the text has no user
+     * section.
+     */
     static int linesBeforeUsers(String text) {
         int users = text.indexOf("\n" + BEFORE_USER_LINES);
         return ConfigText.lines(users < 0 ? text : text.substring(0, users + 1 + BEFORE_USER_LINES.length()))
                 .size();
     }
 
-    /** The same, with lines behind it that are read and can let nobody in. */
+    /**
+     * Appends rules that PostgreSQL parses but that can never match, because they follow rules that reject everything.
+     */
     public static String withDead(String text, List<String> lines) {
         return text + DEAD_END + RawText.of(String.join("\n", lines)) + "\n";
     }
 
-    /** @param sharedLines those that are the same on all nodes */
+    /**
+     * Returns the content of pg_ident.conf: the agent's own map, followed by the cluster-wide mappings.
+     *
+     * @param sharedLines the cluster-wide mappings
+     */
     static String ident(List<String> osUsers, String superuser, String sharedLines) {
         StringBuilder text = new StringBuilder("# Written by Quorate, and not kept.\n");
         Stream.of(superuser, ServerSessions.AGENT_ROLE)

@@ -10,8 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Has the running server read lines of pg_hba.conf that are not in force. Its view reads the file that it has, so they stand there for a
- * moment, behind lines that refuse everybody: a reload in that moment lets nobody in by them.
+ * Has the running server validate pg_hba.conf rules that are not in effect. The view pg_hba_file_rules reads the
+ * server's own file, so the rules are appended to it briefly, after rules that reject all connections. A reload at that
+ * moment therefore admits no client through them.
  */
 public final class HbaTrial {
     private static final int TRIES = 5;
@@ -22,7 +23,7 @@ public final class HbaTrial {
         this.on = on;
     }
 
-    /** Sentences, in PostgreSQL's words. */
+    /** Returns PostgreSQL's error messages for the given rules. */
     public List<String> problems(ServerSession session, List<String> lines) throws IOException, SQLException, OperationFailed {
         for (int i = 0; i < TRIES; i++) {
             String before = RawText.read(on.files().hba());
@@ -40,10 +41,14 @@ public final class HbaTrial {
                 }
             }
         }
-        throw new OperationFailed("clients are being admitted or refused all the time: try again");
+        throw new OperationFailed("could not validate the rules, because pg_hba.conf kept changing concurrently; try again");
     }
 
-    /** @param offset lines of the file before the first of these */
+    /**
+     * Returns the messages for the errors that are within the given rules.
+     *
+     * @param offset the number of lines in the file before the first of these rules
+     */
     private static List<String> among(List<String> lines, List<HbaMistake> mistakes, int offset) {
         List<String> problems = new ArrayList<>();
         for (HbaMistake mistake : mistakes) {

@@ -8,26 +8,29 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A line of pg_ident.conf for clients. A mistake in one makes PostgreSQL leave out the whole file at a start, and the agent would not get in:
- * so only what every version reads alike is a line here. Pure.
+ * A pg_ident.conf mapping for clients. One invalid line makes PostgreSQL ignore the whole file at startup, which would
+ * lock out the agent. Only syntax that every PostgreSQL version parses identically is therefore accepted.
  *
- * @param map its name, by which lines of pg_hba.conf refer to it
- * @param systemUser as whom somebody comes; a regular expression after a slash
- * @param databaseUser as whom he may log in
+ * @param map the map name, by which pg_hba.conf rules refer to the mapping
+ * @param systemUser the external user name, or a regular expression if it starts with a slash
+ * @param databaseUser the role that the external user may log in as
  */
 public record IdentLine(String map, String systemUser, String databaseUser) {
-    /** The agent's own. */
+    /** The name of the agent's own map. */
     static final String OWN_MAP = "quorate";
 
-    /** What has a comma, a blank or a number sign stands in quotes. At the beginning of a word an at sign names a file. */
+    /**
+     * Matches one token. A token that contains a comma, a space or a number sign must be quoted. A leading at sign
+     * would refer to a file.
+     */
     private static final String WORD = "(\"[^\"@][^\"]*\"|[^\\s\",#@][^\\s\",#]*)";
 
     private static final Pattern FORM = Pattern.compile(WORD + "\\s+" + WORD + "\\s+" + WORD);
     private static final Set<String> INCLUDING = Set.of("include", "include_dir", "include_if_exists");
-    /** PostgreSQL up to version 15 leaves out longer words. */
+    /** The maximum token length. PostgreSQL 15 and earlier ignore longer tokens. */
     private static final int LONGEST_WORD = 255;
 
-    /** Empty when it is none. */
+    /** Parses a line. Returns empty if it is not a valid mapping. */
     public static Optional<IdentLine> parse(String line) {
         Matcher matcher = FORM.matcher(line.strip());
         if (!matcher.matches() || line.strip().endsWith("\\")) {
@@ -46,7 +49,7 @@ public record IdentLine(String map, String systemUser, String databaseUser) {
         return Stream.of(map, systemUser, databaseUser);
     }
 
-    /** The regular expressions in it; that for the database's user counts from version 16 on. */
+    /** Returns the regular expressions in this mapping. One for the database user is supported since PostgreSQL 16. */
     public List<String> expressions() {
         return Stream.of(systemUser, databaseUser)
                 .filter(word -> word.startsWith("/"))

@@ -29,8 +29,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * What is changed while the server runs, by files and a reload: the upstream, the epoch, what commits wait for, and who may connect.
- * Every start begins with {@link #reset}, so what it opens need not outlive a loss of power.
+ * Changes the configuration of a running server by writing files and reloading: the upstream, the epoch, the
+ * synchronous standbys, and who may connect. Every start begins with {@link #reset}, so changes that lift its
+ * restrictions need not survive a power failure.
  */
 public final class LiveSettings {
     private static final String RELOAD_SETTING = "quorate.reload";
@@ -40,8 +41,9 @@ public final class LiveSettings {
     private static final int MOST_MISTAKES = 3;
 
     /**
-     * A line in the file of the list: the server waits for those whom the list names, since its start or a checkpoint after it began to.
-     * It stands in a start's file and is lost with an empty list.
+     * A marker line in the synchronous_standby_names file. It means that commits really wait for the listed standbys,
+     * either since the server started or since a checkpoint after the list was set. It is written for each start, and
+     * removed when the list becomes empty.
      */
     private static final String WAITING_IS_ON = LegacyText.SYNCHRONOUS_COMMIT_MARKER;
 
@@ -59,7 +61,9 @@ public final class LiveSettings {
         this.promise = new PromiseFile(files.promise(), writer);
     }
 
-    /** Before a start: no upstream, nothing is acknowledged, clients refused. The epoch stays. */
+    /**
+     * Resets the files before a start: no upstream, no commits acknowledged, and clients rejected. The epoch is kept.
+     */
     void reset() throws IOException, OperationFailed {
         cutUpstream();
         writeStandbys(SyncList.blocked(), true);
@@ -73,19 +77,19 @@ public final class LiveSettings {
     }
 
     /**
-     * True when something has changed and has to be reloaded. That there is no upstream is a promise, on which a choice may rest: it
-     * outlives a loss of power.
+     * Removes the upstream, and returns true if a reload is needed. The change is durable, because the absence of an
+     * upstream is a promise on which an election may depend.
      */
     public boolean cutUpstream() throws IOException {
         return writer.writeChanged(files.upstream(), UpstreamConfig.none());
     }
 
-    /** Streams as a standby of the upstream's epoch. True when something has changed and has to be reloaded. */
+    /** Configures the server to stream as a standby of the upstream's epoch. Returns true if a reload is needed. */
     public boolean writeUpstream(Upstream upstream) throws IOException, OperationFailed {
         return writeUpstream(upstream, new StandbyName(settings.node(), upstream.epoch()).toString());
     }
 
-    /** Streams without being waited for. True when something has changed and has to be reloaded. */
+    /** Configures the server to stream under a name that commits never wait for. Returns true if a reload is needed. */
     public boolean writeCopying(Upstream upstream) throws IOException, OperationFailed {
         return writeUpstream(upstream, StandbyName.ofCopy(settings.node()));
     }
@@ -97,24 +101,36 @@ public final class LiveSettings {
         return writer.writeChangedForThisRun(files.upstream(), text) || isOtherEpoch;
     }
 
-    /** Outlives everything: it is what the server says of itself after the next start. */
+    /**
+     * Writes the epoch durably, because the server reports it after the next start. Returns true if a reload is needed.
+     */
     public boolean writeEpoch(Epoch epoch) throws IOException {
         return writer.writeChanged(files.epoch(), EpochSetting.text(epoch));
     }
 
-    /** True when something has changed and has to be reloaded. That waiting is on stays so, if the list is not empty. */
+    /**
+     * Writes synchronous_standby_names, and returns true if a reload is needed. The marker that commits wait is kept
+     * unless the list is empty.
+     */
     public synchronized boolean writeStandbys(String list) throws IOException {
         return writeStandbys(list, isWaitingOn());
     }
 
-    /** @param isWaitingOn known by other means than the file */
+    /**
+     * Writes synchronous_standby_names, and returns true if a reload is needed.
+     *
+     * @param isWaitingOn true if the caller knows, independently of the file, that commits wait for standbys
+     */
     public synchronized boolean writeStandbys(String list, boolean isWaitingOn) throws IOException {
         String setting = ConfigText.setting("synchronous_standby_names", list);
         String text = isWaitingOn && !list.isEmpty() ? setting + WAITING_IS_ON : setting;
         return writer.writeChangedForThisRun(files.standbys(), text);
     }
 
-    /** Another list was in force past this file: whoever promotes the server has to see anew that commits wait. */
+    /**
+     * Removes the marker that commits wait, because another list has overridden this file. A promotion must then
+     * confirm again that commits wait.
+     */
     synchronized void doubtWaiting() throws IOException {
         if (isWaitingOn()) {
             String text = Files.readString(files.standbys());
@@ -122,31 +138,37 @@ public final class LiveSettings {
         }
     }
 
-    /** Commits have waited for those in the list ever since it was last empty, if it was since the start. */
+    /**
+     * Returns true if commits are known to have waited for the listed standbys since the server started, or since the
+     * list was last empty.
+     */
     public boolean isWaitingOn() throws IOException {
         return Files.exists(files.standbys())
                 && new String(Files.readAllBytes(files.standbys()), StandardCharsets.ISO_8859_1)
                         .endsWith(WAITING_IS_ON);
     }
 
-    /** Settings that the user's file may not make too little of; empty for none. */
+    /** Returns the settings that override too low values in the user's file, or an empty string if there are none. */
     synchronized String floors() throws IOException {
         return Files.exists(files.floors()) ? Files.readString(files.floors()) : "";
     }
 
-    /** True when they have changed and have to be reloaded. */
+    /** Writes the settings that override too low values. Returns true if a reload is needed. */
     synchronized boolean writeFloors(String text) throws IOException {
         return writer.writeChanged(files.floors(), text);
     }
 
-    /** True when something has changed and has to be reloaded. */
+    /** Writes the pg_hba.conf that accepts or rejects clients. Returns true if a reload is needed. */
     public synchronized boolean writeAdmission(boolean isOpen) throws IOException, OperationFailed {
         String hba = isOpen ? HbaText.open(sharedLines(), userFiles.hbaLines()) : HbaText.closed();
         boolean hasChanged = writer.writeChangedForThisRun(files.hba(), RawText.bytes(hba));
         return writer.writeChangedForThisRun(files.admission(), HbaText.admission(isOpen)) || hasChanged;
     }
 
-    /** Takes the user's pg_hba lines over for a reload that follows. Where they cannot be read the old ones stay, and it fails. */
+    /**
+     * Copies the user's current pg_hba.conf rules for the next reload. If PostgreSQL cannot parse them, the old rules
+     * are restored and the operation fails.
+     */
     public void renewAdmission(ServerSession session) throws IOException, SQLException, OperationFailed {
         String before = RawText.read(files.hba());
         writeAdmission(true);
@@ -159,18 +181,21 @@ public final class LiveSettings {
         }
     }
 
-    /** Whoever is let in now, by the lines as they are now. True when something has changed and has to be reloaded. */
+    /**
+     * Rewrites pg_hba.conf from the current rules, without changing whether clients are accepted. Returns true if a
+     * reload is needed.
+     */
     public synchronized boolean refreshAdmission() throws IOException, OperationFailed {
         return writeAdmission(isAdmissionOpen());
     }
 
-    /** What the server was last told. */
+    /** Returns true if the server was last configured to accept clients. */
     public boolean isAdmissionOpen() throws IOException {
         return Files.exists(files.admission())
                 && RawText.read(files.admission()).equals(HbaText.admission(true));
     }
 
-    /** From whom the server was last told to stream. */
+    /** Returns the node that the server was last configured to stream from. */
     public Optional<NodeId> upstream() throws IOException {
         return Files.exists(files.upstream())
                 ? UpstreamConfig.upstreamIn(RawText.read(files.upstream()))
@@ -178,8 +203,8 @@ public final class LiveSettings {
     }
 
     /**
-     * Puts another text, raw as this one, in its place in pg_hba.conf, if it still stands there; the server does not read it before a
-     * reload.
+     * Replaces the content of pg_hba.conf if it still equals the expected text. Both texts are raw. The server reads
+     * the new content only at the next reload.
      */
     public synchronized boolean replaceHba(String expected, String next) throws IOException {
         if (!RawText.read(files.hba()).equals(expected)) {
@@ -194,15 +219,16 @@ public final class LiveSettings {
     }
 
     /**
-     * Writes parameters that override the configured ones until the next start or {@link #reload}, so they do not outlast an agent that was
-     * killed. An empty text removes them. The first line of the file is the value that a concurrent reload waits for.
+     * Writes parameters that override the configured ones until the next start or {@link #reload}, so that they do not
+     * outlast an agent that was killed. An empty text removes them. The first line of the file is the value that a
+     * concurrent reload waits for.
      */
     public synchronized void writeTemporary(String parameters) throws IOException {
         String before = Files.readString(files.reload());
         String text = before.lines().findFirst().orElse("") + "\n" + parameters;
         if (text.length() == before.length()) {
-            // Replacing a file makes ext4 write it to the disk, which waits behind the checkpoint that is to be slowed
-            // down.
+            // Overwrite in place: replacing a file makes ext4 flush it, which would wait behind the checkpoint that is
+            // to be slowed down.
             Files.writeString(files.reload(), text, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
         } else {
             writer.writeForThisRun(files.reload(), text);
@@ -210,8 +236,8 @@ public final class LiveSettings {
     }
 
     /**
-     * Makes the server read its files again, and waits until it has: the session sees a value that was written for this reload.
-     * A setting that cannot be read makes PostgreSQL refuse the whole reload, and fails the operation.
+     * Reloads the configuration, and waits until the session sees a token that was written for this reload. An invalid
+     * setting makes PostgreSQL reject the whole reload, which fails the operation.
      */
     public void reload(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -227,16 +253,16 @@ public final class LiveSettings {
                 limit = longest.atMost(RELOAD);
             }
             if (limit.hasPassed()) {
-                throw new OperationFailed("PostgreSQL did not take over the changed configuration: "
-                        + SettingMistakes.of(session).stream()
-                                .limit(MOST_MISTAKES)
-                                .collect(Collectors.joining("; ")));
+                throw new OperationFailed("PostgreSQL did not apply the changed configuration: " + SettingMistakes.of(session).stream().limit(MOST_MISTAKES).collect(Collectors.joining("; ")));
             }
             Thread.sleep(POLL.toMillis());
         }
     }
 
-    /** Returns whether the postmaster runs, or waits for a processor or a disk. It may then not have handled the reload signal yet. */
+    /**
+     * Returns true if the postmaster is running, or is waiting for a CPU or for disk I/O. It may then not have handled
+     * the reload signal yet.
+     */
     private boolean isPostmasterBusy() throws IOException {
         return LockFile.read(files.data())
                 .flatMap(LockFile::pid)
@@ -245,20 +271,22 @@ public final class LiveSettings {
                 .isPresent();
     }
 
-    /** Fails if PostgreSQL cannot read the user's pg_hba lines: it then goes on with the old ones. */
+    /**
+     * Fails if PostgreSQL cannot parse the user's pg_hba.conf rules. PostgreSQL keeps using the old rules in that case.
+     */
     public void requireReadableHba(ServerSession session) throws IOException, SQLException, OperationFailed {
         List<HbaMistake> mistakes = HbaMistake.all(session);
         if (!mistakes.isEmpty()) {
             int before = HbaText.linesBeforeUsers(RawText.read(files.hba()));
-            throw new OperationFailed("clients cannot be admitted: "
-                    + mistakes.stream()
-                            .limit(MOST_MISTAKES)
-                            .map(mistake -> place(mistake, before) + ": " + mistake.error())
-                            .collect(Collectors.joining("; ")));
+            throw new OperationFailed("cannot accept client connections because of invalid pg_hba.conf rules: " + mistakes.stream().limit(MOST_MISTAKES).map(mistake -> place(mistake, before) + ": " + mistake.error()).collect(Collectors.joining("; ")));
         }
     }
 
-    /** @param before lines of the agent's file before the user's first */
+    /**
+     * Returns the file and line number of an error, in the file that the rule came from.
+     *
+     * @param before the number of lines in the generated file before the user's first rule
+     */
     private String place(HbaMistake mistake, int before) {
         if (mistake.file().isPresent()) {
             return mistake.file().get() + ":" + mistake.line();

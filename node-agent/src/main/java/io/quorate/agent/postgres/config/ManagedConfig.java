@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The text of the configuration that PostgreSQL is started with: defaults that the user's file may change, the user's file, the
- * settings that are the same on all nodes, then what belongs to Quorate.
+ * Builds the configuration file that PostgreSQL is started with. It contains, in order: defaults that the user may
+ * override, the user's file, the cluster-wide parameters, and the parameters that Quorate manages.
  */
 final class ManagedConfig {
     private static final int LAST_WITH_TRIGGER_FILE = 15;
@@ -28,12 +28,20 @@ final class ManagedConfig {
         this.files = files;
     }
 
-    /** @param majorVersion PostgreSQL's, because a setting that a version does not know ends its start */
+    /**
+     * Returns the configuration text.
+     *
+     * @param majorVersion the PostgreSQL major version, because an unknown parameter prevents the server from starting
+     */
     String text(int majorVersion) {
         return text(majorVersion, files);
     }
 
-    /** @param tried where the files with the settings that are the same on all nodes, and with those for TLS, are read from */
+    /**
+     * Returns the configuration text with some includes taken from another directory, for validation.
+     *
+     * @param tried the location of the files with the cluster-wide parameters and the TLS parameters
+     */
     String text(int majorVersion, ServerFiles tried) {
         StringBuilder text = new StringBuilder(1024);
         text.append(FIRST_WORDS)
@@ -74,7 +82,10 @@ final class ManagedConfig {
                 .append(setting("cluster_name", settings.node().name()));
     }
 
-    /** A crash ends the server instead of restarting it in place, so that the agent sees the death at once and decides. */
+    /**
+     * Appends the recovery and replication parameters. After a crash the server exits instead of restarting itself, so
+     * that the agent detects the crash immediately and decides what to do.
+     */
     private static void appendRecovery(StringBuilder text, int majorVersion) {
         text.append(setting("restart_after_crash", "off"))
                 .append(setting("fsync", "on"))
@@ -84,9 +95,10 @@ final class ManagedConfig {
                 .append(setting("hot_standby", "on"))
                 .append(setting("synchronous_standby_names", SyncList.blocked()))
                 .append(setting("wal_retrieve_retry_interval", "100ms"))
-                // A walsender that had to wait for a processor always finds a recent reply, and does not time out.
+                // A WAL sender that was starved of CPU always finds a recent reply, and does not time out.
                 .append(setting("wal_receiver_status_interval", "2s"))
-                // The standby waits for such a walsender. TCP keepalives detect a lost host in 5 s: see UpstreamConfig.
+                // The standby waits for a starved WAL sender. TCP keepalives detect a lost host within 5s; see
+                // UpstreamConfig.
                 .append(setting("wal_receiver_timeout", "60s"))
                 .append(setting("wal_sender_timeout", "5s"))
                 .append(setting("wal_receiver_create_temp_slot", "off"))

@@ -23,7 +23,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes everything that a start needs: the configuration, closed to clients and without an upstream, and the pass file. */
+/**
+ * Writes all files that a server start needs: the password file, and a configuration that rejects clients and has no
+ * upstream.
+ */
 public final class ManagedFiles {
     /** Earlier versions of the agent wrote these lines. They are replaced without being reported as a user's change. */
     private static final Set<String> EARLIER_LINES =
@@ -48,9 +51,9 @@ public final class ManagedFiles {
         }
         int version = DataDirectoryLook.majorVersion(on.files().data())
                 .orElseThrow(() -> new OperationFailed(
-                        "no PG_VERSION can be read in " + on.files().data()));
+                        "could not read PG_VERSION in " + on.files().data()));
         synchronized (on.live()) {
-            // PostgreSQL logs at each reading that a file is not there.
+            // Create the optional files, because PostgreSQL logs a missing file at every reload.
             on.live().writeFloors(on.live().floors());
             on.shared().makeMissing();
             new ServedTls(on).prepareStart();
@@ -73,8 +76,10 @@ public final class ManagedFiles {
     }
 
     /**
-     * Before this node's first start, which notes another configuration than the server had: if it fails, and the founding is begun anew, nothing
-     * else tells that one. What ALTER SYSTEM said of another server would win over the settings of all nodes.
+     * Saves the cluster-wide settings in the data directory before this node's first start. That start overwrites the
+     * record of the server's previous configuration, so if it fails and the bootstrap is repeated, the copy is the only
+     * source. Also removes ALTER SYSTEM values that came from another server and would override cluster-wide
+     * parameters.
      */
     private void beginWithSettings() throws IOException {
         SettingsVersion recorded = on.shared().recorded();
@@ -86,15 +91,16 @@ public final class ManagedFiles {
                 LOG.atInfo()
                         .addKeyValue("node", on.settings().node())
                         .addKeyValue("parameter", gone.name())
-                        .log("took out of ALTER SYSTEM what is set for all nodes");
+                        .log("removed an ALTER SYSTEM setting that would override a cluster-wide parameter");
             }
         }
     }
 
     /**
-     * Under a running server. True when the configuration was not as this agent writes it, and has to be reloaded.
+     * Restores the generated configuration file of a running server. Returns true if the file differed from what this
+     * agent writes, so that a reload is needed.
      *
-     * @param changed is told each line that somebody else had written there
+     * @param changed receives each setting that was written to the file outside Quorate
      */
     boolean restoreConfig(Consumer<ForeignSetting> changed) throws IOException {
         Optional<Integer> version = DataDirectoryLook.majorVersion(on.files().data());
@@ -121,7 +127,7 @@ public final class ManagedFiles {
         }
     }
 
-    /** True when it has changed and has to be reloaded. */
+    /** Writes pg_ident.conf. Returns true if a reload is needed. */
     public boolean writeIdent() throws IOException {
         Path shared = on.files().clientMaps();
         String lines = Files.exists(shared) ? Files.readString(shared) : "";
@@ -131,16 +137,19 @@ public final class ManagedFiles {
                         HbaText.ident(on.account().osUsers(), on.settings().superuser(), lines));
     }
 
-    /** What the server and the programs connect to other nodes with. */
+    /** Writes the password file that the server and PostgreSQL's programs use to connect to other nodes. */
     public void writePassFile() throws IOException, OperationFailed {
-        // An operation and a look may meet.
+        // An operation and a periodic check may run concurrently.
         synchronized (on.live()) {
             on.writer().makeDirectory(on.files().state());
             on.writer().writeChanged(on.files().passwords(), on.secrets().passFile());
         }
     }
 
-    /** Takes what no node may have out of what ALTER SYSTEM wrote, here or on the node that the directory was copied from. */
+    /**
+     * Removes disallowed settings from postgresql.auto.conf, whether ALTER SYSTEM wrote them on this node or on the
+     * node that the directory was copied from.
+     */
     public void cleanAutoConfig(Path data) throws IOException {
         ForeignSettings foreign = new ForeignSettings(on);
         rewriteAutoConfig(data, AutoConfig::clean).forEach(foreign::tellTakenBack);
@@ -150,14 +159,14 @@ public final class ManagedFiles {
         List<ForeignSetting> unused = removeFromAutoConfig(setting -> name.equalsIgnoreCase(setting.name()));
     }
 
-    /** Returns what was removed. */
+    /** Removes the matching settings from postgresql.auto.conf, and returns them. */
     List<ForeignSetting> removeFromAutoConfig(Predicate<ForeignSetting> isUnwanted) throws IOException {
         return rewriteAutoConfig(on.files().data(), text -> AutoConfig.without(text, isUnwanted));
     }
 
-    /** Returns what was removed. */
+    /** Rewrites postgresql.auto.conf in the given data directory, and returns the removed settings. */
     private List<ForeignSetting> rewriteAutoConfig(Path data, Function<String, AutoConfig> change) throws IOException {
-        // An operation and a look may meet.
+        // An operation and a periodic check may run concurrently.
         synchronized (on.live()) {
             Path file = data.resolve(ServerFiles.AUTO_CONFIG);
             if (Files.notExists(file)) {

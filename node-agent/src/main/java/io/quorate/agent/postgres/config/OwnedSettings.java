@@ -5,13 +5,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The settings that belong to Quorate: whatever another file says of them is overridden, or taken out where it would win. */
+/**
+ * Lists the parameters that Quorate manages. A value for one of them in another file is overridden, or removed if it
+ * would take precedence.
+ */
 public final class OwnedSettings {
     private static final String OWN_PREFIX = "quorate.";
 
-    /** Names by the reason why they are Quorate's. */
+    /** The parameter names, grouped by the reason why Quorate manages them. */
     private static final Map<String, Set<String>> NAMES = Map.of(
-            "each agent's own file says where its server is",
+            "the names, paths and addresses of a server come from its agent configuration file",
             Set.of(
                     "cluster_name",
                     "config_file",
@@ -23,12 +26,11 @@ public final class OwnedSettings {
                     "unix_socket_directories",
                     "unix_socket_group",
                     "unix_socket_permissions"),
-            "no acknowledged write would be sure to survive a crash; a bulk load is quick with synchronous_commit=off in its"
-                    + " own sessions",
+            "acknowledged writes might not survive a crash; to speed up a bulk load, set synchronous_commit=off in its" + " sessions",
             Set.of("data_sync_retry", "fsync", "full_page_writes", "restart_after_crash", "wal_log_hints"),
-            "the agents decide for whom commits wait; a session whose commits need not wait sets synchronous_commit=local",
+            "the agents choose the synchronous standbys; set synchronous_commit=local in a session whose commits need not wait",
             Set.of("synchronous_standby_names"),
-            "the agents decide who follows whom, and who recovers how far; 'clusterctl switchover' moves the primary",
+            "the agents control replication and recovery; use 'clusterctl switchover' to move the primary",
             Set.of(
                     "hot_standby",
                     "primary_conninfo",
@@ -44,26 +46,29 @@ public final class OwnedSettings {
                     "recovery_target_xid",
                     "restore_command",
                     "wal_receiver_create_temp_slot"),
-            "a failover rests on how soon a broken connection is noticed",
+            "failover depends on how quickly a broken connection is detected",
             Set.of("wal_receiver_timeout", "wal_retrieve_retry_interval", "wal_sender_timeout"),
-            "commits wait for what the standbys report",
+            "commits wait for the status reports of the standbys",
             Set.of("wal_receiver_status_interval"),
-            "Quorate brings slots to the standbys itself; 'clusterctl settings set --add-slot' makes one that outlives its"
-                    + " primary",
+            "Quorate copies replication slots to the standbys itself; use 'clusterctl settings set --add-slot' to create a slot that survives a" + " failover",
             Set.of("sync_replication_slots", "synchronized_standby_slots"));
 
     private OwnedSettings() {}
 
-    /** @param name in any case, as PostgreSQL takes it */
+    /**
+     * Returns true if Quorate manages the parameter.
+     *
+     * @param name the parameter name, which is case-insensitive as in PostgreSQL
+     */
     public static boolean includes(String name) {
         return reason(name).isPresent();
     }
 
-    /** Half a sentence; empty for what is not Quorate's. */
+    /** Returns a clause that explains why Quorate manages the parameter, or empty if it does not. */
     static Optional<String> reason(String name) {
         String lower = name.toLowerCase(Locale.ROOT);
         if (lower.startsWith(OWN_PREFIX)) {
-            return Optional.of("the agents tell by it what holds");
+            return Optional.of("the agents use this parameter to report the server's state");
         }
         return NAMES.entrySet().stream()
                 .filter(each -> each.getValue().contains(lower))

@@ -15,8 +15,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The epoch before which this node receives nothing any more. It was told to others together with a position, and they chose a primary
- * by it: so it outlives every process and the machine, and never goes backwards.
+ * Stores this node's promise: the epoch below which it no longer accepts WAL from any primary. The promise was reported
+ * to other nodes together with a WAL position, and they elected a primary based on it. It therefore survives process
+ * and machine restarts, and never decreases.
  */
 public final class PromiseFile {
     private static final Pattern FORM = Pattern.compile(
@@ -30,12 +31,15 @@ public final class PromiseFile {
         this.writer = writer;
     }
 
-    /** A file that cannot be understood may have said anything: what is promised now takes its place. */
+    /**
+     * Raises the promise to the given epoch permanently. A corrupt file may have contained any promise, so the new
+     * promise replaces it.
+     */
     public void raise(Epoch epoch) throws IOException {
         raise(ReceiverPromise.forGood(epoch));
     }
 
-    /** The same for one that may be of a doubt. */
+    /** Raises the promise, which may be a conditional one made on a suspicion. A corrupt file is replaced. */
     public void raise(ReceiverPromise promise) throws IOException {
         Found found = read();
         if (found.isGarbled() || promise.isBeyond(found.promise())) {
@@ -43,25 +47,22 @@ public final class PromiseFile {
         }
     }
 
-    /** Only a file that cannot be understood is replaced. The caller knows that no later epoch was promised. */
+    /** Replaces the file only if it is corrupt. The caller must know that no later epoch was promised. */
     public void replaceGarbled(Epoch epoch) throws IOException {
         if (read().isGarbled()) {
             raise(epoch);
         }
     }
 
-    /** Fails the operation when receiving from there would break the promise. */
+    /** Fails the operation if streaming from the given upstream would break the promise. */
     public void requireAllowed(Upstream upstream) throws IOException, OperationFailed {
         Found found = read();
         if (found.isGarbled()) {
             throw new OperationFailed(
-                    "nothing is received from node " + upstream.node() + ": the promise of this node in " + file
-                            + " cannot be read, and counts for every epoch until the receiver is cut the next time");
+                    "cannot stream from node " + upstream.node() + ": this node's promise file " + file + " is corrupt, and blocks every epoch until the agent next stops the WAL receiver");
         }
         if (!found.promise().allows(upstream)) {
-            throw new OperationFailed("nothing is received from node " + upstream.node() + " as primary of epoch "
-                    + upstream.epoch() + ": this node has promised to receive nothing from before epoch "
-                    + found.promise());
+            throw new OperationFailed("cannot stream from node " + upstream.node() + " as primary of epoch " + upstream.epoch() + ": this node has promised not to accept WAL from a primary before epoch " + found.promise());
         }
     }
 
@@ -88,7 +89,11 @@ public final class PromiseFile {
         }
     }
 
-    /** @param known empty when the file cannot be understood */
+    /**
+     * The content of the promise file.
+     *
+     * @param known the promise, or empty if the file is corrupt
+     */
     private record Found(Optional<ReceiverPromise> known) {
         boolean isGarbled() {
             return known.isEmpty();

@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The settings of which a standby must have at least as much as its primary had (manual, section 27.4.3). Where less is configured,
- * PostgreSQL does not start in recovery; the agent then raises them for this start, and says so. How they become less: {@link
- * LoweredPromotion}.
+ * Handles the parameters that must be at least as high on a standby as on its primary (PostgreSQL manual, section
+ * 27.4.3). With a lower value PostgreSQL does not start in recovery, so the agent raises the value for that start and
+ * reports it. {@link LoweredPromotion} describes how the values are lowered.
  */
 public final class RequiredMinimums {
-    /** The setting, and where pg_controldata prints what the primary had. */
+    /** Maps each parameter to the label under which pg_controldata prints the primary's value. */
     private static final Map<String, String> LABELS = Map.of(
             "max_connections", "max_connections setting",
             "max_worker_processes", "max_worker_processes setting",
@@ -27,7 +27,7 @@ public final class RequiredMinimums {
             "max_prepared_transactions", "max_prepared_xacts setting",
             "max_locks_per_transaction", "max_locks_per_xact setting");
 
-    /** Entries of pg_file_settings, and of pg_settings, that come from here. */
+    /** An SQL condition that selects the rows of pg_file_settings or pg_settings that come from this class's file. */
     public static final String FROM_HERE = "sourcefile LIKE '%/minimums.conf'";
 
     private static final String WAIVED = ConfigText.setting("hot_standby", "off");
@@ -38,19 +38,22 @@ public final class RequiredMinimums {
         this.on = on;
     }
 
-    /** The usual case: what the user's file says. */
+    /** Removes all overrides, so that the configured values apply. This is the normal case. */
     public void reset() throws IOException {
         on.writer().write(on.files().minimums(), "# Nothing has to be raised.\n");
         on.problems().report("minimums", List.of());
     }
 
-    /** For a start in which nobody is let in before it has left recovery: PostgreSQL takes whatever is configured then. */
+    /**
+     * Disables hot_standby for a start that accepts no connections until recovery has ended. PostgreSQL then accepts
+     * any configured values.
+     */
     public void waive() throws IOException {
         on.writer().write(on.files().minimums(), WAIVED);
         on.problems().report("minimums", List.of());
     }
 
-    /** The server was started with more than what is configured. */
+    /** Returns true if the server was started with higher values than those configured. */
     public boolean areRaised() throws IOException {
         String text = Files.readString(on.files().minimums());
         return LABELS.keySet().stream().anyMatch(text::contains);
@@ -60,7 +63,10 @@ public final class RequiredMinimums {
         return Files.readString(on.files().minimums()).equals(WAIVED);
     }
 
-    /** After a start has failed: true when something was too low and has been raised, so that another attempt makes sense. */
+    /**
+     * Raises the values that are too low, after a failed start. Returns true if any value was raised, so that another
+     * attempt is worthwhile.
+     */
     public boolean raise(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         Map<String, String> configured = new TreeMap<>();
         for (String name : LABELS.keySet()) {
@@ -77,12 +83,14 @@ public final class RequiredMinimums {
                 .report(
                         "minimums",
                         ProblemCode.SETTINGS_RAISED,
-                        List.of("raised for this start, because the primary had as much: " + raised
-                                + "; with 'clusterctl settings' and 'clusterctl restart' all nodes have the same"));
+                        List.of("raised parameters for this start to match the primary's values: " + raised + "; use 'clusterctl settings' and 'clusterctl restart' to give all nodes the same values"));
         return true;
     }
 
-    /** What the server that runs was started with too little of, and how much the primary has; the server's replay waits for it. */
+    /**
+     * Returns the parameters that are lower on the running server than on the primary, with the primary's values. WAL
+     * replay is paused until they are raised.
+     */
     public Map<String, String> lacking(ServerSession session, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         Map<String, String> running = new TreeMap<>();
@@ -92,13 +100,17 @@ public final class RequiredMinimums {
         return above(running, deadline);
     }
 
-    /** Those of which the primary had more, with what it had. */
+    /** Returns the parameters for which the primary had a higher value, with the primary's values. */
     private Map<String, String> above(Map<String, String> values, Deadline deadline)
             throws OperationFailed, InterruptedException {
         return above(values, on.programs().controlData(on.files().data(), deadline));
     }
 
-    /** @param values numbers, by names of which some may be other settings' */
+    /**
+     * Returns the parameters for which the control file records a higher value, with the recorded values.
+     *
+     * @param values numeric values by parameter name; unrelated parameters are ignored
+     */
     public static Map<String, String> above(Map<String, String> values, ControlData control) {
         Map<String, String> required = new TreeMap<>();
         values.forEach((name, value) -> {

@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How this node's server offers TLS: with its users' certificate, else with the node's own. PostgreSQL does not start with a certificate that is
- * not whole, though it goes on when one breaks under it. So what keeps it down is passed over, told, and taken again when it is whole.
+ * Configures TLS for this node's server, with the user's certificate or else the node's own. PostgreSQL does not start
+ * with an invalid certificate, although a running server tolerates one. Settings that prevent a start are therefore
+ * overridden and reported, and are used again once they are valid.
  */
 public final class ServedTls {
     private static final Logger LOG = LoggerFactory.getLogger(ServedTls.class);
@@ -34,8 +35,8 @@ public final class ServedTls {
     }
 
     /**
-     * Writes what a start reads. Runs no program: whether the server takes its settings shows when it is started. What was passed over is tried again
-     * where anything of it has changed.
+     * Writes the TLS files for a server start. Runs no program: the start itself shows whether the server accepts the
+     * settings. Overridden settings are tried again if they or their files have changed.
      */
     void prepareStart() throws IOException {
         Path file = on.files().tlsPassedOver();
@@ -44,7 +45,7 @@ public final class ServedTls {
         }
         boolean unused = prepare();
         if (configured().isOff(on.settings().certificate().isPresent())) {
-            // Standbys come as soon as it is primary, and need not find out.
+            // Standbys connect as soon as this node is primary, so report now that TLS is off.
             on.takenTls().told(Optional.of(false));
         }
         on.problems()
@@ -52,9 +53,9 @@ public final class ServedTls {
     }
 
     /**
-     * The same for a server that runs.
+     * Writes the TLS files for a running server.
      *
-     * @return true when something has changed and has to be reloaded
+     * @return true if a reload is needed
      */
     public boolean prepare() throws IOException {
         Path data = on.files().data();
@@ -76,7 +77,10 @@ public final class ServedTls {
         return hasChanged;
     }
 
-    /** The same for settings that are tried: a PostgreSQL that cannot encrypt would refuse them all. */
+    /**
+     * Writes the TLS files for a validation of settings. The node's certificate is omitted if PostgreSQL lacks TLS
+     * support, because it would then reject all settings.
+     */
     void writeTried(ServerFiles tried) throws IOException {
         ConfiguredTls unused = writeTried(tried, on.settings().certificate().filter(own -> !cannotEncrypt()));
     }
@@ -89,7 +93,10 @@ public final class ServedTls {
         }
     }
 
-    /** Those settings lie there already; nothing is passed over. */
+    /**
+     * Writes the TLS files for a validation, without any overrides. The settings to validate must already have been
+     * written.
+     */
     ConfiguredTls writeTried(ServerFiles tried, Optional<Path> own) throws IOException {
         Path data = on.files().data();
         ConfiguredTls configured = ConfiguredTls.read(on.settings().userConfig(), tried.settings(), data);
@@ -98,7 +105,7 @@ public final class ServedTls {
         return configured;
     }
 
-    /** After a start that has failed: true when another attempt makes sense. */
+    /** Overrides the TLS settings that caused a failed start. Returns true if another attempt is worthwhile. */
     public boolean passOver(Deadline deadline) throws InterruptedException {
         try {
             TlsTrial.Verdict verdict =
@@ -114,16 +121,17 @@ public final class ServedTls {
                             verdict.faults().sentences());
             return true;
         } catch (IOException | OperationFailed notKnown) {
-            LOG.atDebug().setCause(notKnown).log("whether TLS keeps PostgreSQL down cannot be told");
+            LOG.atDebug().setCause(notKnown).log("could not determine whether the TLS settings prevent PostgreSQL from starting");
             return false;
         }
     }
 
     /**
-     * Judges anew what a running server would start with. What is whole again it takes with the next reload. What has broken under it is told: it
-     * goes on with what it has loaded.
+     * Checks again whether a running server could start with the current TLS settings. Settings that have become valid
+     * take effect at the next reload. Settings that have become invalid are only reported, because the server keeps
+     * using what it has loaded.
      *
-     * @return true when something has changed and has to be reloaded
+     * @return true if a reload is needed
      */
     public boolean review(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -139,8 +147,7 @@ public final class ServedTls {
         verdict.faults().reasons().forEach((part, reason) -> {
             if (!now.has(part)) {
                 problems.add(
-                        "PostgreSQL goes on with the settings for TLS that it has loaded, and would not start with those"
-                                + " of now: " + reason);
+                        "PostgreSQL is still using previously loaded settings for TLS, but would not start with the current" + " ones: " + reason);
             }
         });
         on.problems().report(TOPIC, ProblemCode.TLS_SETTINGS_INVALID, problems);
@@ -151,21 +158,20 @@ public final class ServedTls {
         LOG.atWarn().addKeyValue("node", on.settings().node()).log(sentence);
     }
 
-    /** After a reload: the other nodes need not find out by themselves that it has been switched off. */
+    /** Records after a reload that TLS is off, so that the other nodes do not have to discover it themselves. */
     public void noticeOff(ServerSession session) throws SQLException {
         if (!session.isTrue("SELECT current_setting('ssl') = 'on'")) {
             on.takenTls().told(Optional.of(false));
         }
     }
 
-    /** True when something else stands there now. */
+    /** Writes the overrides. Returns true if anything changed. */
     private boolean put(TlsTrial.Verdict verdict) throws IOException {
-        // It would win over every file.
+        // An ALTER SYSTEM value would take precedence over the overrides.
         List<ForeignSetting> bySystem = new ManagedFiles(on)
                 .removeFromAutoConfig(setting -> verdict.faults().covers(setting.name()));
         for (ForeignSetting setting : bySystem) {
-            String told = "took back " + (setting.name().equals(TlsPart.SECRET) ? setting.name() : setting)
-                    + ", with which PostgreSQL does not start, or lets nobody in: set it again when that is put right";
+            String told = "reset " + (setting.name().equals(TlsPart.SECRET) ? setting.name() : setting) + ", because it prevents PostgreSQL from starting or from accepting connections; set it again after fixing the cause";
             warn(told);
             on.problems().tellForAWhile(ProblemCode.SETTING_REVERTED.remark(told));
         }
@@ -174,7 +180,10 @@ public final class ServedTls {
                 || !bySystem.isEmpty();
     }
 
-    /** By which it shows that nothing has changed since. */
+    /**
+     * Returns the last line of the override file: a hash that shows whether the TLS settings or their files have
+     * changed since.
+     */
     private String lastLine() throws IOException {
         return "# Of " + Integer.toHexString(looks().hashCode()) + "\n";
     }
@@ -193,17 +202,23 @@ public final class ServedTls {
         return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     }
 
-    /** Whether something of the users' is not used: it may work again without a change, such as a command for a passphrase. */
+    /**
+     * Returns true if any of the user's TLS settings is overridden. Such a setting, for example a passphrase command,
+     * may start working again without a change.
+     */
     public boolean passesOver() throws IOException {
         return !passedOver().isNone();
     }
 
-    /** Changes with all that a running server's TLS depends on. */
+    /** Returns a value that changes whenever anything changes that affects TLS on a running server. */
     public String state() throws IOException {
         return looks() + passedOver();
     }
 
-    /** Settings, and the files that they name, with their modes and owners. */
+    /**
+     * Returns a fingerprint of the TLS settings and of the files that they name, which also changes with file modes and
+     * owners.
+     */
     private String looks() throws IOException {
         ConfiguredTls configured = configured();
         StringBuilder looks = new StringBuilder(new TreeMap<>(configured.values()).toString());
@@ -222,7 +237,10 @@ public final class ServedTls {
         }
     }
 
-    /** Users have said nothing of TLS, and the node's own certificate is there: that needs no trial. */
+    /**
+     * Returns true if the user has set no TLS parameters and the node's own certificate is readable. No validation is
+     * needed then.
+     */
     public boolean isPlain() throws IOException {
         return configured().values().isEmpty()
                 && passedOver().isNone()

@@ -18,7 +18,7 @@ import io.quorate.agent.postgres.session.Secrets;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.wal.HistoryFiles;
 
-/** The parts that the operations on one server share. */
+/** Holds the components that all operations on one server share. */
 public record ServerContext(
         ServerConfig settings,
         ServerAccount account,

@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Whether a server that somebody else stopped is gone. {@code pg_ctl stop} returns when postmaster.pid is, which the postmaster removes
- * a moment before it ends.
+ * Checks whether a server that was stopped outside the agent has exited. {@code pg_ctl stop} returns when
+ * postmaster.pid disappears, which is shortly before the postmaster exits.
  */
 public final class ServerEnd {
     private static final Duration LAST_MOMENT = Duration.ofSeconds(5);
@@ -22,7 +22,10 @@ public final class ServerEnd {
         this.on = on;
     }
 
-    /** The processes that run on; empty when there are none, or when those that there were have ended within the last moment. */
+    /**
+     * Returns the IDs of the server processes that are still running. If postmaster.pid is gone, waits briefly for them
+     * to exit first.
+     */
     public List<Long> running(Deadline deadline) throws InterruptedException {
         Path lock = LockFile.in(on.files().data());
         Deadline lastMoment = deadline.atMost(LAST_MOMENT);

@@ -15,16 +15,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the server says of itself in one query.
+ * The state of the server, as returned by a single query.
  *
- * @param primaryPosition end of the flushed WAL; empty in recovery
- * @param insertedLsn end of the WAL that waits to be flushed, or has been; empty in recovery
- * @param receivedLsn alone it misleads: after a restart without an upstream it is the start of a segment
- * @param list what commits wait for
- * @param replication of a primary
- * @param isLocalReplayFinished the startup process waits for WAL that is not here yet
- * @param isReplayDelayed it waits until a commit is as old as {@code recovery_min_apply_delay} wants it
- * @param replayDelay that setting; empty when there is no delay, and on a primary
+ * @param primaryPosition the end of the flushed WAL; empty in recovery
+ * @param insertedLsn the end of the inserted WAL, whether flushed or not; empty in recovery
+ * @param receivedLsn the last received LSN; misleading on its own, because after a restart without an upstream it is
+ *     the start of a segment
+ * @param list the value of synchronous_standby_names
+ * @param replication the state of the standbys, on a primary
+ * @param isLocalReplayFinished true if the startup process is waiting for WAL that has not arrived yet
+ * @param isReplayDelayed true if replay is waiting because of {@code recovery_min_apply_delay}
+ * @param replayDelay the value of that parameter; empty if there is no delay, and on a primary
  */
 public record SessionLook(
         boolean isInRecovery,
@@ -41,15 +42,21 @@ public record SessionLook(
         Epoch epoch,
         String list,
         Replication replication) {
-    /** An upstream that was not set by Quorate: it has no name here, and must not look as if there were none. */
+    /**
+     * Represents an upstream that Quorate did not configure. Its name is unknown, but it must not be mistaken for
+     * having no upstream.
+     */
     private static final NodeId UNNAMED = new NodeId("unknown");
 
-    /** Waiting for the next attempt to find WAL, or for the receiver to bring some: all that is here has been replayed. */
+    /**
+     * The wait events in which the startup process waits to retry fetching WAL, or for the WAL receiver. Both mean that
+     * all local WAL has been replayed.
+     */
     private static final Set<String> WAITS_FOR_MORE = Set.of("RecoveryRetrieveRetryInterval", "RecoveryWalStream");
 
     private static final String DELAYED = "RecoveryApplyDelay";
 
-    /** Whether the replay is paused can be asked in recovery only. */
+    /** The SQLSTATE raised when a server that is not in recovery is asked whether replay is paused. */
     private static final String NOT_THE_STATE_FOR_THAT = "55000";
 
     private static final int TIMELINE_DIGITS = 8;
@@ -73,7 +80,10 @@ public record SessionLook(
             + " CASE WHEN r.yes THEN NULLIF(current_setting('recovery_min_apply_delay'), '0') END"
             + " FROM (SELECT pg_is_in_recovery() AS yes) r";
 
-    /** A server may leave recovery between two functions of the query, which then fails; it does so once, so the next one tells. */
+    /**
+     * Queries the server's state. The query fails if the server leaves recovery between two of its functions. That can
+     * happen only once, so one retry is enough.
+     */
     public static SessionLook of(ServerSession session) throws SQLException {
         try {
             return read(session.row(QUERY));
@@ -108,7 +118,10 @@ public record SessionLook(
                         : new Replication(SyncList.parse(list, epoch), StandbyProgressReader.read(row.get(14))));
     }
 
-    /** The timeline of the WAL file that is written now: the only place where a primary shows it right after a promotion. */
+    /**
+     * Combines the LSN with the timeline of the current WAL file name, which is the only source of a primary's timeline
+     * immediately after a promotion.
+     */
     private static Optional<WalPosition> position(Optional<String> walFile, Optional<String> lsn) {
         if (walFile.isEmpty() || lsn.isEmpty()) {
             return Optional.empty();

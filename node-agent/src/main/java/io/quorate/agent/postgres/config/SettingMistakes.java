@@ -6,11 +6,11 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** What a running server does not take of its configuration files. */
+/** Lists the errors in the configuration files of a running server. */
 public final class SettingMistakes {
     /**
-     * PostgreSQL notes the same about a wrong value and about one that only waits for a restart. Where a line was taken away it names no
-     * file.
+     * Queries the errors. PostgreSQL reports the same error for an invalid value and for one that only needs a restart,
+     * so the latter is excluded. It names no file for a line that was removed.
      */
     private static final String QUERY = "SELECT " + TextOfFile.bytes("sourcefile") + ", sourceline, "
             + TextOfFile.bytes("name") + ", " + TextOfFile.bytes("error") + " FROM pg_file_settings f"
@@ -19,7 +19,7 @@ public final class SettingMistakes {
 
     private SettingMistakes() {}
 
-    /** For people, each with file and line. */
+    /** Returns a message for each error, with file name and line number. */
     public static List<String> of(ServerSession session) throws SQLException {
         return session.rows(QUERY).stream().map(SettingMistakes::text).toList();
     }

@@ -13,25 +13,36 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Puts the settings that are the same on all nodes where every start of this node's server reads them, if it takes them. */
+/**
+ * Installs the cluster-wide parameters in the file that this node's server reads at every start, provided that the
+ * server accepts them.
+ */
 public final class SettingsInstallation {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsInstallation.class);
 
     private final ServerContext on;
     private final BooleanSupplier areDataOthers;
 
-    /** @param areDataOthers what stands in the place of this node's data is not the cluster's, and not to be changed */
+    /**
+     * Creates an installer for this node's server.
+     *
+     * @param areDataOthers returns true if the data directory holds data that does not belong to the cluster and must
+     *     not be changed
+     */
     public SettingsInstallation(ServerContext on, BooleanSupplier areDataOthers) {
         this.on = on;
         this.areDataOthers = areDataOthers;
     }
 
-    /** The version that this node's files have; 0 before the first. */
+    /** Returns the settings version in this node's files, or 0 if none has been installed. */
     public long version() throws IOException {
         return SettingsText.versionIn(on.shared().current());
     }
 
-    /** Before a start. What goes wrong here keeps no server down: {@code NodeSettings.apply} meets it again, and tells. */
+    /**
+     * Installs the recorded settings before a server start. A failure does not prevent the start:
+     * {@code NodeSettings.apply} encounters it again and reports it.
+     */
     public void installRecorded(Deadline deadline) throws InterruptedException {
         SettingsVersion version = on.shared().recorded();
         try {
@@ -42,11 +53,11 @@ public final class SettingsInstallation {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("PostgreSQL starts with older settings than the cluster has");
+                    .log("could not install the latest cluster-wide parameters; PostgreSQL starts with an older version");
         }
     }
 
-    /** Returns what stood in the file before. */
+    /** Validates and installs a settings version. Returns the previous content of the file. */
     public String install(SettingsVersion version, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         String text = SettingsText.of(version);
@@ -56,14 +67,16 @@ public final class SettingsInstallation {
         if (isNothing || before.equals(text) || on.shared().refusal(text).isPresent()) {
             return on.shared().started();
         }
-        // PostgreSQL refuses every reload, also the agent's, while a file has a name that it does not know.
+        // Validate first: while a file contains an unknown parameter, PostgreSQL rejects every reload, including the
+        // agent's.
         SettingsTrial trial = new SettingsTrial(on);
         List<String> problems = trial.problems(version.settings(), deadline);
         if (problems.isEmpty()) {
             on.shared().put(text);
             cedeTo(text);
         } else if (trial.areOfOwnFiles(problems, deadline)) {
-            // A refusal would be permanent. This version is tried again until the file has been corrected.
+            // Recording a rejection would be permanent. Failing instead retries this version until the file has been
+            // corrected.
             throw new OperationFailed("a configuration file of this node is invalid: " + String.join("; ", problems));
         } else {
             on.shared().refuse(text, String.join("; ", problems));
@@ -72,8 +85,8 @@ public final class SettingsInstallation {
     }
 
     /**
-     * ALTER SYSTEM loses what it says as these settings of all nodes do: it would win over their next value, here and on each node that is cloned
-     * meanwhile. Nothing changes in force.
+     * Removes ALTER SYSTEM settings that have the same value as these cluster-wide parameters. They would override the
+     * next change, on this node and on every node cloned from it in the meantime. The values in effect do not change.
      */
     private void cedeTo(String settings) throws IOException {
         if (areDataOthers.getAsBoolean()
@@ -87,11 +100,11 @@ public final class SettingsInstallation {
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("parameter", gone.name())
-                    .log("took out of ALTER SYSTEM what the settings of all nodes say as well");
+                    .log("removed an ALTER SYSTEM setting that duplicates a cluster-wide parameter");
         }
     }
 
-    /** Raw, by name. */
+    /** Returns the raw values by parameter name. */
     private static Map<String, String> values(String text) {
         Map<String, String> values = new HashMap<>();
         ConfigText.lines(RawText.of(text))

@@ -11,28 +11,40 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What nobody may set for all nodes, whatever PostgreSQL says of it. Pure. */
+/**
+ * Defines the cluster-wide settings that Quorate rejects even if PostgreSQL would accept them. This class has no side
+ * effects.
+ */
 public final class SettingsRules {
     private static final Set<String> HBA_TYPES = Set.of("host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc");
 
-    /** Of synchronous_commit, with PostgreSQL's other words for them: a commit waits until the standbys have flushed it. */
+    /**
+     * The values of synchronous_commit, including PostgreSQL's synonyms, with which a commit waits until the standbys
+     * have flushed it.
+     */
     private static final Set<String> WAITING = Set.of("on", "true", "yes", "1", "remote_apply");
 
-    /** Besides the others' receivers, for a clone. */
+    /** The number of WAL senders needed for a clone, in addition to those of the standbys. */
     private static final int SPARE_SENDERS = 2;
 
-    /** Clients that wait for a lost standby may take all the others, and only the agent can end their wait. PostgreSQL's default. */
+    /**
+     * The number of reserved connections that the agent needs, which is PostgreSQL's default. Clients that wait for a
+     * lost standby may use all other connections, and only the agent can end their wait.
+     */
     private static final int AGENT_SESSIONS = 3;
 
     private static final String DELAY = "recovery_min_apply_delay";
     private static final String SLOTS = "max_replication_slots";
-    /** What the nodes take for each other: seven can vote. */
+    /** The number of replication slots that the nodes use for each other. A cluster has at most seven voters. */
     public static final int OWN_SLOTS = 6;
 
     public static final String LOGICAL = "logical";
     public static final String FEEDBACK = "hot_standby_feedback";
 
-    /** What users may change and not make too little of, with what holds instead. All others that are refused are Quorate's. */
+    /**
+     * The parameters that users may change but not set too low, with the value that is used instead. All other rejected
+     * parameters are managed by Quorate.
+     */
     static final Map<String, String> FLOORS = Map.of(
             "max_connections",
             "100",
@@ -50,9 +62,9 @@ public final class SettingsRules {
     private SettingsRules() {}
 
     /**
-     * Sentences with the reason; none when nothing speaks against them.
+     * Returns a message for each setting that is not allowed, or an empty list if all are allowed.
      *
-     * @param standbys how many other nodes stream from a primary
+     * @param standbys the number of other nodes that stream from a primary
      */
     public static List<String> refusals(PostgresSettings settings, int standbys) {
         return check(settings, standbys).stream().map(Refusal::text).toList();
@@ -74,7 +86,7 @@ public final class SettingsRules {
         List<Refusal> refusals = new ArrayList<>();
         checkParameters(settings.parameters(), standbys, refusals);
         if (settings.parameters().containsKey(DELAY)) {
-            refusals.add(Refusal.of(DELAY, DELAY + " cannot be set: a standby that waits could not take over"));
+            refusals.add(Refusal.of(DELAY, DELAY + " cannot be set cluster-wide: a delayed standby cannot take over as primary"));
         }
         settings.hbaLines().forEach(line -> checkLine(line, refusals));
         checkSlots(settings, standbys, refusals);
@@ -82,12 +94,15 @@ public final class SettingsRules {
         return refusals;
     }
 
-    /** What holds in the place of a value that no node may have; empty for Quorate's own, and for what has no such bounds. */
+    /**
+     * Returns the value that replaces a disallowed one. Returns empty for parameters that Quorate manages, and for
+     * those without a minimum.
+     */
     public static Optional<String> instead(String name) {
         return Optional.ofNullable(FLOORS.get(name));
     }
 
-    /** Why no node may have this, whoever has set it there; empty when it may. */
+    /** Returns the reason why this value is not allowed on any node, however it was set, or empty if it is allowed. */
     public static Optional<String> refusal(String name, String value) {
         List<Refusal> refusals = new ArrayList<>();
         Map<String, String> parameter = Map.of(name.toLowerCase(Locale.ROOT), value);
@@ -101,18 +116,17 @@ public final class SettingsRules {
             OwnedSettings.reason(name)
                     .ifPresent(reason -> refusals.add(Refusal.of(name, name + " cannot be set: " + reason)));
             if (name.startsWith("include")) {
-                refusals.add(Refusal.of(name, name + " cannot be set: it is no parameter"));
+                refusals.add(Refusal.of(name, name + " cannot be set: it is an include directive, not a parameter"));
             }
         });
         if (parameters.getOrDefault("wal_level", "").toLowerCase(Locale.ROOT).startsWith("min")) {
-            refusals.add(Refusal.of("wal_level", "wal_level cannot be minimal: no standby could follow"));
+            refusals.add(Refusal.of("wal_level", "wal_level cannot be minimal: standbys could not replicate"));
         }
         if (!WAITING.contains(
                 parameters.getOrDefault("synchronous_commit", "on").toLowerCase(Locale.ROOT))) {
             refusals.add(Refusal.of(
                     "synchronous_commit",
-                    "synchronous_commit cannot be below on for everybody: a failover would lose acknowledged writes;"
-                            + " set it for a role or a session that can bear that"));
+                    "synchronous_commit cannot be lower than \"on\" for the whole server: a failover would lose acknowledged writes;" + " set it only for a role or session that can tolerate the loss"));
         }
         requireAtLeast(parameters, "max_wal_senders", standbys + SPARE_SENDERS, "the standbys", refusals);
         requireAtLeast(parameters, "superuser_reserved_connections", AGENT_SESSIONS, "the agents", refusals);
@@ -129,12 +143,12 @@ public final class SettingsRules {
         return value.matches("[0-9]{1,8}") ? Integer.parseInt(value) : standard;
     }
 
-    /** What is no number is left to PostgreSQL. */
+    /** Adds a refusal if the value is below the minimum. A non-numeric value is left for PostgreSQL to validate. */
     private static void requireAtLeast(
             Map<String, String> parameters, String name, int least, String who, List<Refusal> refusals) {
         String value = parameters.getOrDefault(name, "");
         if (value.matches("[0-9]{1,9}") && Integer.parseInt(value) < least) {
-            refusals.add(Refusal.of(name, name + " cannot be " + value + ": " + who + " need " + least + " or more"));
+            refusals.add(Refusal.of(name, name + " cannot be " + value + ": " + who + " need at least " + least));
         }
     }
 
@@ -143,22 +157,22 @@ public final class SettingsRules {
         String type = words.get(0);
         if (type.equals("local")) {
             refusals.add(new Refusal(
-                    Optional.empty(), "'" + line + "': the only local socket is the agent's, clients connect by TCP"));
+                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': the Unix-domain socket is reserved for the agent; clients connect by TCP"));
         } else if (!HBA_TYPES.contains(type)) {
             refusals.add(new Refusal(
-                    Optional.empty(), "'" + line + "': expected a line that begins with host, hostssl or hostnossl"));
+                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': expected a line that begins with host, hostssl or hostnossl"));
         } else if (line.endsWith("\\")) {
-            refusals.add(new Refusal(Optional.empty(), "'" + line + "': a line must not go on in the next one"));
+            refusals.add(new Refusal(Optional.empty(), "invalid pg_hba.conf rule '" + line + "': line continuation is not supported"));
         } else if (line.contains(UpstreamConfig.REPLICATION_ROLE)) {
             refusals.add(new Refusal(
                     Optional.empty(),
-                    "'" + line + "': " + UpstreamConfig.REPLICATION_ROLE + " is the nodes' own role"));
+                    "invalid pg_hba.conf rule '" + line + "': role " + UpstreamConfig.REPLICATION_ROLE + " is reserved for replication between nodes"));
         } else if (line.contains(ServerSessions.AGENT_ROLE)) {
             refusals.add(new Refusal(
-                    Optional.empty(), "'" + line + "': " + ServerSessions.AGENT_ROLE + " is the agents' own role"));
+                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': role " + ServerSessions.AGENT_ROLE + " is reserved for the agents"));
         } else if (tokens(line).containsAll(Set.of("trust", "replication"))) {
             refusals.add(new Refusal(
-                    Optional.empty(), "'" + line + "': without a password anybody could pass for a standby"));
+                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': replication without a password would allow any client to impersonate a standby"));
         }
     }
 
@@ -167,7 +181,7 @@ public final class SettingsRules {
                 .map(PermanentSlot::name)
                 .filter(UpstreamConfig::isOurSlot)
                 .forEach(name -> refusals.add(new Refusal(
-                        Optional.empty(), "slot " + name + " cannot be set: such names are the nodes' own")));
+                        Optional.empty(), "slot " + name + " cannot be set: names with this prefix are reserved for replication between nodes")));
         Map<String, String> parameters = settings.parameters();
         requireAtLeast(
                 Map.of(SLOTS, parameters.getOrDefault(SLOTS, ManagedConfig.DEFAULT_SLOTS)),
@@ -175,15 +189,15 @@ public final class SettingsRules {
                 settings.slots().isEmpty()
                         ? standbys
                         : OWN_SLOTS + settings.slots().size(),
-                "the nodes themselves and the slots of all nodes",
+                "the nodes and the cluster-wide slots",
                 refusals);
         if (settings.hasLogicalSlots()
                 && !parameters.getOrDefault("wal_level", LOGICAL).equalsIgnoreCase(LOGICAL)) {
-            refusals.add(Refusal.of("wal_level", "wal_level has to be logical, for the logical slots"));
+            refusals.add(Refusal.of("wal_level", "wal_level must be logical, because there are logical replication slots"));
         }
         if (settings.hasLogicalSlots() && parameters.containsKey(FEEDBACK)) {
             refusals.add(Refusal.of(
-                    FEEDBACK, FEEDBACK + " cannot be set beside logical slots: they need it, and have it on"));
+                    FEEDBACK, FEEDBACK + " cannot be set while there are logical replication slots: they require it, so it is always on"));
         }
     }
 
@@ -193,15 +207,17 @@ public final class SettingsRules {
             refusals.add(
                     new Refusal(
                             Optional.empty(),
-                            "'" + line
-                                    + "': expected MAP SYSTEM-USER DATABASE-USER, each in quotes if it has a comma or a blank"));
+                            "invalid pg_ident.conf mapping '" + line + "': expected MAP SYSTEM-USER DATABASE-USER, each in quotes if it contains a comma or a space"));
         } else if (parsed.get().map().equals(IdentLine.OWN_MAP)) {
             refusals.add(new Refusal(
-                    Optional.empty(), "'" + line + "': the map " + IdentLine.OWN_MAP + " is the agents' own"));
+                    Optional.empty(), "invalid pg_ident.conf mapping '" + line + "': map " + IdentLine.OWN_MAP + " is reserved for the agents"));
         }
     }
 
-    /** As PostgreSQL sees them: lists may have blanks after their commas, anything may be quoted, and a comment may follow at once. */
+    /**
+     * Splits a line into tokens as PostgreSQL does: lists may have spaces after commas, any token may be quoted, and a
+     * comment may follow directly.
+     */
     private static Set<String> tokens(String line) {
         return Set.copyOf(List.of(line.replaceAll("#.*", "").split("[\\s,\"]+")));
     }

@@ -5,11 +5,17 @@ import io.quorate.consensus.model.SettingsVersion;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The file with the parameters that are the same on all nodes. It ends with its version and content, which every session shows. */
+/**
+ * Formats and parses the file with the cluster-wide parameters. The file ends with its digest and version, which every
+ * session can show.
+ */
 public final class SettingsText {
     public static final String VERSION = "quorate.settings_version";
 
-    /** Of the parameters: after a recovery of the quorum two versions may have the same number. */
+    /**
+     * The parameter that holds a digest of the parameters. It is needed because, after a quorum recovery, two different
+     * versions may have the same number.
+     */
     public static final String DIGEST = "quorate.settings_digest";
 
     private static final Pattern DIGEST_LINE = Pattern.compile("(?m)^" + Pattern.quote(DIGEST) + " = '([0-9a-f]+)'$");
@@ -29,13 +35,13 @@ public final class SettingsText {
                 .toString();
     }
 
-    /** Empty when it tells none. */
+    /** Returns the digest in the text, or an empty string if there is none. */
     public static String digestIn(String text) {
         Matcher matcher = DIGEST_LINE.matcher(text);
         return matcher.find() ? matcher.group(1) : "";
     }
 
-    /** 0 when it tells none. */
+    /** Returns the version in the text, or 0 if there is none. */
     public static long versionIn(String text) {
         Matcher matcher = END.matcher(text);
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;

@@ -18,7 +18,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Has this node's PostgreSQL read settings as for a start, in files that no server uses. */
+/**
+ * Validates settings by having this node's PostgreSQL parse them as it would at startup, using files that no server
+ * reads.
+ */
 public final class SettingsTrial {
     private static final Pattern COMPLAINT = Pattern.compile("(LOG|ERROR|FATAL|HINT):\\s+(.*)");
     private static final Pattern SUMMARY = Pattern.compile("configuration file \"[^\"]*\" contains errors.*");
@@ -33,10 +36,13 @@ public final class SettingsTrial {
         this.on = on;
     }
 
-    /** Sentences, in PostgreSQL's words; none also where no server has ever been started: there is nothing yet that could judge. */
+    /**
+     * Returns PostgreSQL's error messages for the settings. The list is also empty if no server has ever been started
+     * on this node, because validation is not possible yet.
+     */
     public List<String> problems(PostgresSettings settings, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        // A start and a change may meet.
+        // A server start and a settings change may run concurrently.
         synchronized (on.shared()) {
             return Files.exists(on.files().minimums()) ? read(settings, deadline) : List.of();
         }
@@ -49,7 +55,7 @@ public final class SettingsTrial {
     }
 
     /**
-     * Whether the programs of another major release would take the configuration that this node has.
+     * Returns the errors that the programs of another major version report for this node's configuration.
      *
      * @param data the data directory whose postgresql.auto.conf applies
      */
@@ -73,7 +79,7 @@ public final class SettingsTrial {
         Path config = tried.config();
         String text = SettingsText.of(new SettingsVersion(0, settings, "", 0));
         int version = DataDirectoryLook.majorVersion(on.files().data())
-                .orElseThrow(() -> new OperationFailed("there is no data directory to try them with"));
+                .orElseThrow(() -> new OperationFailed("could not validate the settings: this node has no data directory"));
         on.writer().makeDirectory(tried.state());
         on.writer().writeForThisRun(shared, text);
         new ServedTls(on).writeTried(tried);
@@ -84,7 +90,7 @@ public final class SettingsTrial {
         }
         List<String> problems = new ArrayList<>();
         if (settings.hasLogicalSlots() && !run.output().strip().endsWith(SettingsRules.LOGICAL)) {
-            problems.add("logical slots need wal_level=logical: set that, and restart, before you add one");
+            problems.add("logical replication slots require wal_level=logical; set it and restart the cluster before adding a slot");
         }
         if (!ofEncryption(settings).equals(ofEncryption(on.shared().recorded().settings()))
                 && value(config, ENCRYPTION, deadline).equals("on")) {
@@ -99,21 +105,24 @@ public final class SettingsTrial {
         return problems;
     }
 
-    /** What is recorded hinders no other change: a node without those files passes them over. */
+    /**
+     * Returns the TLS parameters among the settings. They are validated only when they change, so that recorded values
+     * do not block other changes; a node without the files overrides them.
+     */
     private static Map<String, String> ofEncryption(PostgresSettings settings) {
         return settings.parameters().entrySet().stream()
                 .filter(setting -> setting.getKey().startsWith(ENCRYPTION))
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
-    /** Files for encrypted connections, of which PostgreSQL says only when it starts that it cannot do without them. */
+    /** Adds a problem for each unreadable TLS file. PostgreSQL itself reports these only when it starts. */
     private void addUnreadable(Path config, List<String> problems, Deadline deadline)
             throws OperationFailed, InterruptedException {
         for (String parameter : ENCRYPTION_FILES) {
             String file = value(config, parameter, deadline);
             Path path = on.files().data().resolve(file);
             if (!file.isEmpty() && !(Files.isRegularFile(path) && Files.isReadable(path))) {
-                problems.add(parameter + ": there is no file " + path + " that can be read");
+                problems.add(parameter + ": file " + path + " is missing or unreadable");
             }
         }
     }
@@ -123,7 +132,12 @@ public final class SettingsTrial {
         return on.programs().configured(config, parameter, deadline);
     }
 
-    /** @param tried a file for this trial only: of another one, such as the user's, people are told the place */
+    /**
+     * Extracts the error messages from the output of {@code postgres}.
+     *
+     * @param tried the temporary file used for validation; its location is removed from the messages, whereas that of
+     *     any other file, such as the user's, is kept
+     */
     private static List<String> complaints(ProgramRun run, Path tried) {
         Pattern place = Pattern.compile(" in file " + Pattern.quote('"' + tried.toString() + '"') + " line [0-9]+");
         List<String> complaints = new ArrayList<>();

@@ -8,18 +8,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads what a primary knows of its standbys, as one value, so that it fits into the one query of a look. Not {@code sync_state}: that is
- * the asking session's own view.
+ * Reads a primary's view of its standbys as a single value, so that it fits into the one query of an observation. It
+ * does not use {@code sync_state}, which reflects only the configuration of the querying session.
  */
 final class StandbyProgressReader {
-    /** Names with a tag hold neither blanks nor commas. */
+    /** Aggregates one entry per standby. Standby names with an epoch suffix contain neither spaces nor commas. */
     static final String QUERY = "SELECT string_agg(application_name || ' ' || (state = 'streaming')::text"
             + " || ' ' || COALESCE(flush_lsn::text, ''), ',')"
             + " FROM pg_stat_replication WHERE application_name ~* '" + StandbyName.PATTERN + "'";
 
     private StandbyProgressReader() {}
 
-    /** @param value null when there are none */
+    /**
+     * Parses the result of {@link #QUERY}.
+     *
+     * @param value the query result, or empty if there are no standbys
+     */
     static List<StandbyProgress> read(Optional<String> value) {
         List<StandbyProgress> standbys = new ArrayList<>();
         for (String row : value.map(rows -> rows.split(",", -1)).orElse(new String[0])) {

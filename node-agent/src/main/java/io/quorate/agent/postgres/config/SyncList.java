@@ -13,13 +13,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * {@code synchronous_standby_names}, from and to what it means (manual, section 20.6.2).
+ * Formats and parses {@code synchronous_standby_names} (PostgreSQL manual, section 20.6.2).
  *
- * <p>PostgreSQL counts connections, not nodes: two with one name would be two acknowledgements. Standbys stream by a slot that only one
- * connection can use at a time, so there is never more than one of a node that acknowledges.
+ * <p>PostgreSQL counts connections, not nodes, so two connections with the same name would count as two
+ * acknowledgements. Standbys stream through a replication slot that only one connection can use at a time, so at most
+ * one connection per node acknowledges commits.
  */
 public final class SyncList {
-    /** Nobody connects as this: it has the tag of no epoch, and no node is called so. */
+    /** A name that no standby ever uses: it has no epoch suffix, and is not a valid node name. */
     static final String NO_LEASE = "__no_lease__";
 
     private static final Pattern FORM = Pattern.compile("ANY ([1-9][0-9]{0,8}) \\((\"[^\"]+\"(?:, \"[^\"]+\")*)\\)");
@@ -27,8 +28,8 @@ public final class SyncList {
     private SyncList() {}
 
     /**
-     * Where more are asked for than there are, the list holds one more who never comes: with k names at most k - 1 can answer, and the
-     * text says at a look that it blocks.
+     * Formats the list. If more acknowledgements are required than there are standbys, a name that never connects is
+     * added. With k names at most k - 1 can then respond, and the text makes it obvious that commits are blocked.
      */
     public static String text(Epoch epoch, SyncSet set) {
         if (set.waitsForNobody()) {
@@ -44,7 +45,7 @@ public final class SyncList {
         return text(Epoch.NONE, SyncSet.BLOCKED);
     }
 
-    /** Empty when the text is none of those above, or of another epoch than this. */
+    /** Parses the list. Returns empty if the text was not produced by {@link #text}, or belongs to another epoch. */
     static Optional<SyncSet> parse(String text, Epoch epoch) {
         if (text.isEmpty()) {
             return Optional.of(SyncSet.NOBODY);

@@ -15,15 +15,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * With which of the users' settings for TLS a server does not start, and why. Pure. As text it is a file that the server reads after the users',
- * in which what works stands in their place.
+ * The user's TLS settings that prevent the server from starting, with the reasons. The text form is a file that the
+ * server reads after the user's configuration, and that overrides those settings with working values.
  */
 record TlsFaults(Map<TlsPart, String> reasons) {
     static final TlsFaults NONE = new TlsFaults(Map.of());
 
     private static final Set<String> CERTIFICATE_FILES = Set.of(ConfiguredTls.CERTIFICATE, ConfiguredTls.KEY);
 
-    /** PostgreSQL shows it to superusers only. */
+    /** Matches the passphrase command in a message. PostgreSQL shows that command only to superusers. */
     private static final Pattern SECRET = Pattern.compile("command \".*\"");
 
     private static final Pattern REASON = Pattern.compile("(?m)^# ([A-Z_]+): (.*)$");
@@ -40,7 +40,7 @@ record TlsFaults(Map<TlsPart, String> reasons) {
         return reasons.containsKey(part);
     }
 
-    /** The same with one more; of a part only the first reason counts. */
+    /** Returns a copy with one more fault. Only the first reason for each part is kept. */
     TlsFaults and(TlsPart part, String reason) {
         Map<TlsPart, String> all = new EnumMap<>(TlsPart.class);
         all.putAll(reasons);
@@ -52,7 +52,10 @@ record TlsFaults(Map<TlsPart, String> reasons) {
         return new TlsFaults(all);
     }
 
-    /** The same with what PostgreSQL complains of: where that is not understood, all that users have set. */
+    /**
+     * Returns a copy with the fault that a PostgreSQL error message describes. If the message is not recognized, all
+     * parts that the user has set are marked as faulty.
+     */
     TlsFaults and(String complaint, ConfiguredTls configured) {
         Optional<TlsPart> blamed = TlsPart.blamedIn(complaint);
         if (blamed.isPresent()) {
@@ -66,7 +69,7 @@ record TlsFaults(Map<TlsPart, String> reasons) {
         return all;
     }
 
-    /** Those that the other has, too. */
+    /** Returns the faults whose parts are also faulty in the other set. */
     TlsFaults within(TlsFaults other) {
         Map<TlsPart, String> both = new EnumMap<>(TlsPart.class);
         reasons.forEach((part, reason) -> {
@@ -77,15 +80,18 @@ record TlsFaults(Map<TlsPart, String> reasons) {
         return new TlsFaults(both);
     }
 
-    /** Whether a setting is passed over. */
+    /** Returns true if the parameter is overridden because of these faults. */
     boolean covers(String name) {
         String lower = name.toLowerCase(Locale.ROOT);
         return reasons.keySet().stream().anyMatch(part -> part.safe().containsKey(lower));
     }
 
     /**
-     * @param configured what users have set: nothing else needs another value, and may not be known to this version
-     * @param certificate a file with a key and its certificate
+     * Returns the content of the override file.
+     *
+     * @param configured the user's TLS settings; other parameters need no override, and may be unknown to this
+     *     PostgreSQL version
+     * @param certificate the file with the replacement key and certificate
      */
     String text(ConfiguredTls configured, Path certificate) {
         StringBuilder text = new StringBuilder();
@@ -122,7 +128,7 @@ record TlsFaults(Map<TlsPart, String> reasons) {
         return new TlsFaults(reasons);
     }
 
-    /** What speaks against some settings, as sentences. */
+    /** Returns the reasons of the faults that involve any of the given parameters. */
     List<String> reasonsOf(Set<String> names) {
         return Stream.of(TlsPart.values())
                 .filter(part -> has(part) && part.safe().keySet().stream().anyMatch(names::contains))
@@ -130,13 +136,12 @@ record TlsFaults(Map<TlsPart, String> reasons) {
                 .toList();
     }
 
-    /** For people. */
+    /** Returns a message for each fault. */
     List<String> sentences() {
         List<String> sentences = new ArrayList<>();
         for (TlsPart part : TlsPart.values()) {
             if (has(part)) {
-                sentences.add("PostgreSQL does not start with the settings for TLS: " + reasons.get(part) + "; "
-                        + part.consequence());
+                sentences.add("PostgreSQL cannot start with the configured settings for TLS: " + reasons.get(part) + "; " + part.consequence());
             }
         }
         return sentences;

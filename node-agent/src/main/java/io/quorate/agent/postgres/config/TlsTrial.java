@@ -21,16 +21,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Has PostgreSQL itself say whether it would start with its settings for TLS, also beside a server that runs: it begins a start in a directory of
- * its own, and ends when it has loaded them. So all that it refuses is found, in its own words: a file, its mode, its owner, a passphrase.
+ * Has PostgreSQL itself check whether it would start with its TLS settings, even while a server is running. PostgreSQL
+ * begins a start in a scratch directory and exits once it has loaded the settings. This finds every problem that it
+ * would report, with its own message: a missing file, a wrong mode or owner, or a wrong passphrase.
  */
 final class TlsTrial {
-    /** Since this version there is a value that PostgreSQL tells only when it has loaded all that belongs to TLS. */
+    /** The first major version with a parameter that PostgreSQL computes only after it has loaded all TLS settings. */
     private static final int FIRST_WITH_LATE_VALUE = 15;
 
     private static final List<String> LATE_VALUE = List.of("-C", "shared_memory_size");
 
-    /** Earlier ones go on from there, and end because this directory is missing. */
+    /** The directory whose absence makes earlier versions exit just after they have loaded the TLS settings. */
     private static final String MISSING_NEXT = "\"pg_notify\"";
 
     private static final List<String> NEXT_TO_NOTHING = List.of(
@@ -43,14 +44,17 @@ final class TlsTrial {
             "-c",
             "unix_socket_directories=");
 
-    /** What of a data directory is PostgreSQL's, and is not wanted. All else may be named by a setting. */
+    /**
+     * Matches PostgreSQL's own entries in a data directory, which are not linked into the scratch directory. A
+     * parameter may refer to any other entry.
+     */
     private static final Pattern NOT_LINKED = Pattern.compile("PG_VERSION|base|global|pg_(commit_ts|dynshmem|logical"
             + "|multixact|notify|replslot|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)"
             + "|postmaster\\..*|postgresql\\.auto\\.conf.*|.*\\.signal");
 
     private static final Pattern WORDS = Pattern.compile("(LOG|ERROR|FATAL|DETAIL|HINT):\\s+(.*)");
 
-    /** Also said, and no reason. */
+    /** Matches messages that accompany a failure but do not state its cause. */
     private static final Pattern NO_REASON =
             Pattern.compile("configuration file \".*\" contains errors.*|database system is shut down");
 
@@ -58,7 +62,11 @@ final class TlsTrial {
     private final ServerFiles tried;
     private final Path scratch;
 
-    /** @param name of who tries: each has files of his own */
+    /**
+     * Creates a validation with its own working directory.
+     *
+     * @param name identifies the caller; each caller has separate files
+     */
     TlsTrial(ServerContext on, String name) {
         this.on = on;
         this.tried = new ServerFiles(on.files().data(), on.files().trial().resolve(name));
@@ -66,17 +74,20 @@ final class TlsTrial {
     }
 
     /**
-     * @param faults what has to be passed over
-     * @param certificate that works in the place of the users'
-     * @param isLockout PostgreSQL would start with theirs, and let nobody in
+     * The result of a validation.
+     *
+     * @param faults the settings that must be overridden
+     * @param certificate a working certificate to use instead of the user's
+     * @param isLockout true if PostgreSQL would start with the user's certificate, but no client could log in
      */
     record Verdict(TlsFaults faults, Path certificate, boolean isLockout) {}
 
     /**
-     * Changes nothing that a server has read.
+     * Validates the TLS settings, without changing any file that a server reads.
      *
-     * @param shared the settings that are the same on all nodes, as a file
-     * @throws OperationFailed when that cannot be told, such as when PostgreSQL does not start for another reason
+     * @param shared the content of the file with the cluster-wide parameters
+     * @throws OperationFailed if no result can be determined, for example because PostgreSQL fails to start for another
+     *     reason
      */
     Verdict judge(String shared, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         try {
@@ -104,7 +115,7 @@ final class TlsTrial {
             } else if (!faults.has(TlsPart.ENCRYPTION)) {
                 faults = faults.and(TlsPart.ENCRYPTION, complaint.get());
             } else {
-                throw new OperationFailed("PostgreSQL does not start without TLS either: " + complaint.get());
+                throw new OperationFailed("PostgreSQL does not start even with TLS disabled: " + complaint.get());
             }
             complaint = complaint(faults, configured, certificate, deadline);
         }
@@ -114,7 +125,10 @@ final class TlsTrial {
                 : new Verdict(faults, certificate, false);
     }
 
-    /** The same without a trial: the node's own certificate, which its agent has made, stands in for the users'. */
+    /**
+     * Returns a result without running a validation. The node's own certificate, which its agent has created, replaces
+     * the user's.
+     */
     Verdict instead(TlsFaults faults) throws IOException {
         Optional<Path> own = on.settings().certificate().filter(Files::isReadable);
         if (own.isEmpty()) {
@@ -124,15 +138,16 @@ final class TlsTrial {
     }
 
     static String lockout(Path certificate) {
-        return certificate + " is signed in a way (Ed25519, say) with which nobody gets in by a SCRAM password: take a"
-                + " certificate signed with RSA or ECDSA";
+        return "certificate " + certificate + " uses a signature algorithm (such as Ed25519) with which SCRAM password authentication fails; use a" + " certificate signed with RSA or ECDSA";
     }
 
-    /** Empty when it would start, as far as TLS is concerned. */
+    /**
+     * Runs one start attempt. Returns PostgreSQL's error message, or empty if the TLS settings would allow it to start.
+     */
     private Optional<String> complaint(TlsFaults faults, ConfiguredTls configured, Path certificate, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         int version = DataDirectoryLook.majorVersion(on.files().data())
-                .orElseThrow(() -> new OperationFailed("there is no data directory to try them with"));
+                .orElseThrow(() -> new OperationFailed("could not validate the TLS settings: this node has no data directory"));
         if (faults.has(TlsPart.CERTIFICATE) && certificate.equals(on.files().spareCertificate())) {
             makeSpare();
         }
@@ -147,17 +162,17 @@ final class TlsTrial {
                         deadline);
         if (run.isTimedOut() && configured.values().containsKey(TlsPart.SECRET) && !faults.has(TlsPart.CERTIFICATE)) {
             return Optional.of(
-                    "ssl_passphrase_command does not end, which is to tell the passphrase of the private key");
+                    "ssl_passphrase_command timed out before returning the passphrase of the private key");
         }
         if (run.isTimedOut()) {
-            throw new OperationFailed("PostgreSQL takes too long to load its settings for TLS: " + run.summary());
+            throw new OperationFailed("PostgreSQL timed out while loading its settings for TLS: " + run.summary());
         }
         if (run.isSuccess() || run.output().contains(MISSING_NEXT)) {
             return Optional.empty();
         }
         String words = words(run);
         if (!TlsPart.isOfTls(words)) {
-            throw new OperationFailed("PostgreSQL does not start for another reason: " + words);
+            throw new OperationFailed("PostgreSQL does not start for a reason unrelated to TLS: " + words);
         }
         return Optional.of(words);
     }
@@ -173,7 +188,7 @@ final class TlsTrial {
         return words.isEmpty() ? "postgres " + run.summary() : words;
     }
 
-    /** Anew, because one that was made before may be damaged. */
+    /** Creates the fallback certificate. An existing one is replaced, because it may be damaged. */
     private void makeSpare() throws IOException {
         ServerConfig settings = on.settings();
         on.writer()
@@ -183,7 +198,10 @@ final class TlsTrial {
                                 settings.cluster(), settings.node().name()));
     }
 
-    /** What ALTER SYSTEM has written wins over all other files, and has to go where it is to blame. */
+    /**
+     * Copies postgresql.auto.conf to the scratch directory without the faulty settings, because it takes precedence
+     * over all other files.
+     */
     private void writeAutoConfig(TlsFaults faults) throws IOException {
         Path file = on.files().data().resolve(ServerFiles.AUTO_CONFIG);
         String text = Files.exists(file) ? RawText.read(file) : "";
@@ -198,7 +216,7 @@ final class TlsTrial {
         for (String file : List.of("PG_VERSION", "global/pg_control")) {
             on.writer().writeForThisRun(scratch.resolve(file), Files.readAllBytes(data.resolve(file)));
         }
-        // Names in settings are relative to the data directory.
+        // File names in parameters are relative to the data directory.
         try (Stream<Path> entries = Files.list(data)) {
             for (Path entry : entries.toList()) {
                 String name = String.valueOf(entry.getFileName());

@@ -18,19 +18,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The user's own configuration, outside the data directory, because clones and rewinds replace what lies inside. It is made from
- * the server's former one the first time and belongs to the user from then on.
+ * Manages the user's own configuration files. They are stored outside the data directory, because clones and rewinds
+ * replace its contents. They are created once from the server's previous configuration, and belong to the user from
+ * then on.
  */
 public final class UserFiles {
-    /** UTF-8's mark of itself, and UTF-16's two, as raw text. */
+    /** The byte order marks of UTF-8 and, below, of UTF-16, as raw text. */
     private static final String MARK = "\u00EF\u00BB\u00BF";
 
     private static final List<String> MARKS_OF_WIDE_TEXT = List.of("\u00FF\u00FE", "\u00FE\u00FF");
 
     private static final String ONE_LINE =
-            " is one line for PostgreSQL (carriage returns without line feeds): save it with line feeds";
+            " has carriage returns but no line feeds, so PostgreSQL reads it as a single line; save it with line feeds";
 
-    private static final String OF_ALL = "# Of all nodes now: ";
+    private static final String OF_ALL = "# Now cluster-wide: ";
 
     private final ServerConfig settings;
     private final ServerFiles files;
@@ -70,20 +71,24 @@ public final class UserFiles {
         }
     }
 
-    /** They would count here alone as soon as the lines of all nodes refuse nobody any more, also those that have been removed there since. */
+    /**
+     * Comments out the rules if the cluster-wide rules end by rejecting all other clients. Once that rejection is
+     * removed, the rules would otherwise apply on this node alone, including those that have since been removed from
+     * the cluster-wide rules.
+     */
     private static String withoutShared(String text, List<String> ofAll) {
         if (!ofAll.containsAll(HbaText.CLOSING)) {
             return text;
         }
         StringBuilder kept = new StringBuilder();
         for (String line : ConfigText.lines(text)) {
-            // Also in the midst of a line that goes on.
+            // Continuation lines are commented out as well.
             kept.append(line.isBlank() || line.startsWith("#") ? "" : OF_ALL).append(line);
         }
         return kept.toString();
     }
 
-    /** What the server was started with besides its file, as lines that follow it. */
+    /** Returns the parameters from the server's previous command line, as lines to append to its configuration file. */
     private static String commandLine(FormerFiles former) throws IOException {
         StringBuilder lines = new StringBuilder();
         for (ConfigTree.Line option : former.options()) {
@@ -92,19 +97,20 @@ public final class UserFiles {
                 lines.append(ConfigText.setting(name, option.content().value()));
             }
         }
-        return lines.isEmpty() ? "" : "\n# From its command line.\n" + lines;
+        return lines.isEmpty() ? "" : "\n# From the command line of the previous server.\n" + lines;
     }
 
     /**
-     * What would be overridden from the beginning is there to be read, and no problem of anybody's. That counts for what all nodes have, too: it
-     * would come back here alone when it is taken out of their settings.
+     * Comments out the settings that Quorate manages, so that they remain readable but are not reported as problems.
+     * Cluster-wide parameters are commented out as well: they would take effect again on this node alone when they are
+     * removed from the cluster-wide settings.
      */
     private static String withoutNeedless(String text, Set<String> ofAll) {
         StringBuilder kept = new StringBuilder();
         for (String line : ConfigText.lines(text)) {
             String name = ConfigText.nameIn(line).orElse("");
             if (OwnedSettings.includes(name)) {
-                kept.append("# Quorate's own now: ");
+                kept.append("# Now managed by Quorate: ");
             } else if (ofAll.contains(name)) {
                 kept.append(OF_ALL);
             }
@@ -113,17 +119,22 @@ public final class UserFiles {
         return kept.toString();
     }
 
-    /** Fails where PostgreSQL would, and says less of the reason. */
+    /**
+     * Fails if the encoding of the user's configuration file is one that PostgreSQL would reject with a less helpful
+     * message.
+     */
     public void requireReadable() throws IOException, OperationFailed {
         Path config = settings.userConfig();
         if (Files.isReadable(config) && narrow(config).startsWith(MARK)) {
             throw new OperationFailed(
-                    config + " begins with a byte order mark, which PostgreSQL takes for a part of the"
-                            + " first line: save it in UTF-8 without one");
+                    config + " begins with a byte order mark, which PostgreSQL reads as part of the" + " first line; save it as UTF-8 without a byte order mark");
         }
     }
 
-    /** The user's lines of pg_hba.conf, raw, as they mean the same in the agent's file. */
+    /**
+     * Returns the user's pg_hba.conf rules as raw text, rewritten so that they have the same meaning in the generated
+     * file.
+     */
     public String hbaLines() throws IOException, OperationFailed {
         String text = narrow(settings.userHba());
         if (isOneLine(text)) {
@@ -138,15 +149,16 @@ public final class UserFiles {
         String text = RawText.read(file);
         if (MARKS_OF_WIDE_TEXT.stream().anyMatch(text::startsWith) || text.indexOf('\0') >= 0) {
             throw new OperationFailed(
-                    file + " is no text that PostgreSQL reads (UTF-16, or with zero bytes): save it in UTF-8");
+                    file + " is in UTF-16 or contains zero bytes, so PostgreSQL cannot read it; save it as UTF-8");
         }
         return text;
     }
 
     /**
-     * Nothing is wrong with a file that is not there.
+     * Checks that the file has line feeds. A missing file is accepted.
      *
-     * @throws IOException when PostgreSQL takes it for a single comment, and its server cannot have been configured by it
+     * @throws IOException if PostgreSQL would read the file as a single comment, so that it cannot have configured a
+     *     server
      */
     public static void requireLines(Path file) throws IOException {
         if (Files.exists(file) && isOneLine(RawText.read(file))) {
@@ -154,12 +166,15 @@ public final class UserFiles {
         }
     }
 
-    /** For PostgreSQL a carriage return is a blank. */
+    /** Returns true if the text separates its lines with carriage returns only, which PostgreSQL treats as spaces. */
     private static boolean isOneLine(String text) {
         return text.indexOf('\n') < 0 && text.strip().indexOf('\r') >= 0;
     }
 
-    /** What keeps clients out of this node when it is the primary: each node needs lines of its own, and this one has none. */
+    /**
+     * Returns a problem if each node needs its own pg_hba.conf rules and this node has none. Clients could then not
+     * connect while this node is the primary.
+     */
     public Optional<String> missingLines(PostgresSettings ofAll) throws IOException {
         Path file = settings.userHba();
         boolean areNeeded = ofAll.hbaLines().contains(HbaText.EACH_ITS_OWN)
@@ -171,12 +186,11 @@ public final class UserFiles {
                         .map(String::strip)
                         .anyMatch(line -> !line.isEmpty() && !line.startsWith("#"));
         return areNeeded && !areThere
-                ? Optional.of(file + " has no lines, and each node needs its own: copy those of another"
-                        + " node, or no client gets in when this one is the primary")
+                ? Optional.of(file + " has no rules, but each node needs its own; copy the rules from another" + " node, or no client can connect while this node is the primary")
                 : Optional.empty();
     }
 
-    /** Before a start. Returns what people should know of the user's files. */
+    /** Prepares the user's files for a server start, and returns the problems to report. */
     List<String> prepareConfig() throws IOException {
         Path config = settings.userConfig();
         List<String> problems = new ArrayList<>(makeIncludedDirectories());
@@ -186,19 +200,20 @@ public final class UserFiles {
         return problems;
     }
 
-    /** Settings of the user's files that Quorate's override, for people to know. */
+    /** Returns a message for each setting in the user's files that Quorate overrides. */
     List<String> overridden() throws IOException {
         List<String> problems = new ArrayList<>(overridden(settings.userConfig()));
         if (ConfigTree.linesOf(settings.userConfig()).stream()
                 .anyMatch(line -> line.content().name().equals("unix_socket_directories"))) {
-            problems.add("the server's socket is in " + files.socketDirectory() + ", for its own user");
+            problems.add("the server's Unix-domain socket is in " + files.socketDirectory() + ", and only the server's operating system user can access it");
         }
         return problems;
     }
 
     /**
-     * A file that was copied here from elsewhere, as Debian's is, includes a directory beside it, without which PostgreSQL does not start.
-     * Where it cannot be made PostgreSQL names it.
+     * Creates missing directories that the user's file includes. A file copied from elsewhere, such as Debian's, may
+     * include a sibling directory without which PostgreSQL does not start. If the directory cannot be created,
+     * PostgreSQL reports it.
      */
     private List<String> makeIncludedDirectories() throws IOException {
         List<String> made = new ArrayList<>();
@@ -208,19 +223,17 @@ public final class UserFiles {
             Path directory = line.included().orElse(line.file());
             if (isBeside && Files.notExists(directory) && Files.isWritable(Path.of(directoryOf(line.file())))) {
                 writer.makeDirectory(directory);
-                made.add(line.file() + ":" + line.number() + " includes the directory " + directory
-                        + ", which was not there and is empty now: if the file was copied, copy its directory as well");
+                made.add(line.file() + ":" + line.number() + " includes the directory " + directory + ", which did not exist and was created empty; if the file was copied from elsewhere, copy that directory as well");
             }
         }
         return made;
     }
 
-    /** Settings of a configuration file, and of those that it includes, that Quorate's override: for people to know. */
+    /** Returns a message for each setting in a configuration file and its includes that Quorate overrides. */
     public static List<String> overridden(Path config) throws IOException {
         return ConfigTree.linesOf(config).stream()
                 .filter(line -> OwnedSettings.includes(line.content().name()))
-                .map(line -> "setting '" + line.content().name() + "' in " + line.file()
-                        + " has no effect: it belongs to Quorate")
+                .map(line -> "setting '" + line.content().name() + "' in " + line.file() + " has no effect: the parameter is managed by Quorate")
                 .distinct()
                 .toList();
     }
@@ -231,7 +244,7 @@ public final class UserFiles {
     }
 
     private static String directoryOf(Path file) {
-        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file lies in a directory")
+        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file path must have a parent directory")
                 .toString();
     }
 }

@@ -1,6 +1,7 @@
 /**
- * What the server is told: the configuration that the agent writes, who gets in, the settings of all nodes, whom commits wait for. Of
- * the parts that all operations share, {@link io.quorate.agent.postgres.config.ServerContext} is the bundle.
+ * Configures the server: the files that the agent generates, client authentication, the cluster-wide parameters, and
+ * the synchronous standbys. {@link io.quorate.agent.postgres.config.ServerContext} bundles the components that all
+ * operations share.
  */
 @NullMarked
 package io.quorate.agent.postgres.config;

@@ -7,13 +7,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A line of a raw configuration file that sets or includes something, as PostgreSQL's scanner takes it (src/backend/utils/misc/guc-file.l):
- * every byte beyond ASCII is a letter, and a carriage return a blank.
+ * A line of a raw configuration file that sets a parameter or includes a file, parsed like PostgreSQL's scanner does
+ * (src/backend/utils/misc/guc-file.l). Every non-ASCII byte counts as a letter, and a carriage return as whitespace.
  *
- * @param name in lower case
- * @param value without quotes and escapes; empty also when there is none
- * @param start where the value, with its quotes, begins in the line
- * @param end behind the value
+ * @param name the name in lower case
+ * @param value the value without quotes and escapes; also empty if there is none
+ * @param start the index in the line at which the value, including its quotes, starts
+ * @param end the index after the value
  */
 public record ConfigLine(String name, String value, int start, int end) {
     private static final String WORD = "[A-Za-z_\\x80-\\xFF][A-Za-z_0-9\\x80-\\xFF]*";
@@ -25,7 +25,7 @@ public record ConfigLine(String name, String value, int start, int end) {
     private static final String ESCAPES = "bfnrt";
     private static final String ESCAPED = "\b\f\n\r\t";
 
-    /** Empty for comments and blank lines, and for what PostgreSQL does not take either. */
+    /** Parses a line. Returns empty for comments, blank lines, and lines that PostgreSQL also rejects. */
     public static Optional<ConfigLine> parse(String line) {
         Matcher beginning = BEGINNING.matcher(line);
         if (!beginning.lookingAt()) {
@@ -43,7 +43,7 @@ public record ConfigLine(String name, String value, int start, int end) {
         return Optional.of(new ConfigLine(name, line.substring(start, end), start, end));
     }
 
-    /** Returns where the text in quotes that begins there has ended. */
+    /** Appends the quoted text that begins at {@code start} to {@code value}, and returns the index after it. */
     private static int unquote(String line, int start, StringBuilder value) {
         int at = start + 1;
         while (at < line.length()) {
@@ -80,7 +80,10 @@ public record ConfigLine(String name, String value, int start, int end) {
         return INCLUDING.contains(name);
     }
 
-    /** Of a place that depends on where the file lies. PostgreSQL refuses a blank one. */
+    /**
+     * Returns true if the line includes a path that is relative to the file's location. PostgreSQL rejects a blank
+     * path.
+     */
     public boolean isRelativeInclude() {
         return isInclude() && !value.isBlank() && !value.startsWith("/") && !value.contains("\n");
     }

@@ -11,19 +11,22 @@ import java.util.Optional;
 public final class ConfigText {
     private ConfigText() {}
 
-    /** {@code name = 'value'}, with what is special inside the quotes escaped. */
+    /** Formats a {@code name = 'value'} line, escaping special characters in the value. */
     public static String setting(String name, String value) {
         return name + " = " + quoted(value) + "\n";
     }
 
     public static String quoted(String value) {
         if (value.indexOf('\n') >= 0 || value.indexOf('\r') >= 0) {
-            throw new IllegalArgumentException("a setting's value must be on one line");
+            throw new IllegalArgumentException("a parameter value must not contain a line break");
         }
         return "'" + value.replace("\\", "\\\\").replace("'", "''") + "'";
     }
 
-    /** Each with its end, so that together they are the text. Only a line feed ends one. */
+    /**
+     * Splits text into lines that keep their terminators, so that they concatenate to the original. Only a line feed
+     * ends a line.
+     */
     public static List<String> lines(String text) {
         List<String> lines = new ArrayList<>();
         for (int start = 0; start < text.length(); ) {
@@ -34,22 +37,24 @@ public final class ConfigText {
         return lines;
     }
 
-    /** The name that the line sets, in lower case; empty for comments, blank lines and includes. */
+    /**
+     * Returns the lower-case name of the parameter that the line sets, or empty for comments, blank lines and includes.
+     */
     public static Optional<String> nameIn(String line) {
         return ConfigLine.parse(line).filter(setting -> !setting.isInclude()).map(ConfigLine::name);
     }
 
-    /** The value that a line with a name gives it, without quotes. */
+    /** Returns the unquoted value that the line assigns. */
     public static String valueIn(String line) {
         return ConfigLine.parse(line).map(ConfigLine::value).orElse("");
     }
 
-    /** The names that the text sets, in its order; included files are not looked into. */
+    /** Returns the names of the parameters that the text sets, in order. Included files are not read. */
     public static List<String> namesIn(String text) {
         return lines(text).stream().flatMap(line -> nameIn(line).stream()).toList();
     }
 
-    /** The same text, to be read from another directory: relative includes become absolute. */
+    /** Rewrites relative includes as absolute paths, so that the text can be read from another directory. */
     public static String movedFrom(String directory, String text) {
         StringBuilder moved = new StringBuilder();
         lines(text).forEach(line -> moved.append(moveInclude(directory, line)));

@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What pg_controldata prints of a data directory.
+ * The output of pg_controldata for a data directory.
  *
- * @param systemIdentifier unsigned
- * @param state in PostgreSQL's words, such as {@code shut down} or {@code in archive recovery}
- * @param checkpoint start of the latest checkpoint's record, and its timeline: older than the server's until the first checkpoint
- *     after a promotion
- * @param recoveryEnd how far a standby must replay before its pages are consistent; empty on a primary
+ * @param systemIdentifier the system identifier, unsigned
+ * @param state the cluster state as PostgreSQL prints it, such as {@code shut down} or {@code in archive recovery}
+ * @param checkpoint the start and timeline of the latest checkpoint record; after a promotion, the timeline is older
+ *     than the server's until the first checkpoint
+ * @param recoveryEnd the position up to which a standby must replay before its pages are consistent; empty on a primary
  */
 public record ControlData(
         long systemIdentifier,
@@ -31,7 +31,11 @@ public record ControlData(
         fields = Map.copyOf(fields);
     }
 
-    /** @throws IllegalArgumentException if a line is missing or cannot be read */
+    /**
+     * Parses the output of pg_controldata.
+     *
+     * @throws IllegalArgumentException if a line is missing or malformed
+     */
     static ControlData parse(String output) {
         Map<String, String> fields = new HashMap<>();
         output.lines().forEach(line -> {
@@ -53,27 +57,27 @@ public record ControlData(
                 fields);
     }
 
-    /** It recovers, or serves as a standby; when it is down it was lost in the midst of that. */
+    /** Returns true if the server is in recovery or is a standby. If it is down, it crashed in that state. */
     public boolean isInRecovery() {
         return state.equals("in archive recovery");
     }
 
-    /** It has left recovery: it accepts writes, or was lost as a primary. */
+    /** Returns true if the server has left recovery, so it either accepts writes or crashed as a primary. */
     public boolean isInProduction() {
         return state.equals("in production");
     }
 
-    /** It was stopped as a primary, and wrote its shutdown checkpoint. */
+    /** Returns true if the server was stopped as a primary and wrote its shutdown checkpoint. */
     public boolean isShutDownAsPrimary() {
         return state.equals(SHUT_DOWN);
     }
 
-    /** Nothing has to be recovered before pg_rewind or another start may rely on the pages. */
+    /** Returns true if no crash recovery is needed before pg_rewind or another start can rely on the data pages. */
     public boolean isCleanlyShutDown() {
         return isShutDownAsPrimary() || state.equals(SHUT_DOWN_IN_RECOVERY);
     }
 
-    /** Where the next start begins to replay. */
+    /** Returns the position at which the next start begins to replay. */
     public Lsn redo() {
         return Lsn.parse(field(fields, "Latest checkpoint's REDO location"));
     }
@@ -82,7 +86,7 @@ public record ControlData(
         return Long.parseLong(fields.getOrDefault("Bytes per WAL segment", DEFAULT_SEGMENT));
     }
 
-    /** What the WAL tells: on a standby the primary's. */
+    /** Returns the wal_level that is recorded in the WAL, which on a standby is the primary's. */
     public String walLevel() {
         return field(fields, "wal_level setting");
     }
@@ -98,7 +102,7 @@ public record ControlData(
     private static String field(Map<String, String> fields, String name) {
         String value = fields.get(name);
         if (value == null) {
-            throw new IllegalArgumentException("pg_controldata printed no line '" + name + "'");
+            throw new IllegalArgumentException("the output of pg_controldata has no line '" + name + "'");
         }
         return value;
     }

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
 
-/** What can be said of the data directory from its files alone. */
+/** Inspects the data directory using only its files. */
 public final class DataDirectoryLook {
     private static final int STATE_OFFSET = 16;
     private static final int SHUT_DOWN = 1;
@@ -21,20 +21,27 @@ public final class DataDirectoryLook {
 
     private DataDirectoryLook() {}
 
-    /** Content that is no whole data directory is nobody's to start or to overwrite, so it counts as unfinished. */
+    /**
+     * Returns the state of the data directory. Content that is not a complete data directory counts as unfinished,
+     * because it must be neither started nor overwritten.
+     */
     public static DataDirectory state(ServerFiles files, UnfinishedRejoin rejoin) throws IOException {
         if (rejoin.isUnderWay()) {
             return DataDirectory.UNFINISHED;
         }
         if (isEmpty(files.data())) {
-            // An upgrade or a restore was broken off: the next start puts those data there that the log names.
+            // An upgrade or a restore may have been interrupted. The next start then moves the data that the Raft log
+            // names into place.
             return Staging.displaced(files).isPresent() ? DataDirectory.PRESENT : DataDirectory.EMPTY;
         }
         boolean isWhole = isThere(files.data().resolve("PG_VERSION")) && isThere(files.control());
         return isWhole ? DataDirectory.PRESENT : DataDirectory.UNFINISHED;
     }
 
-    /** A broken disk does not say that a file is missing. */
+    /**
+     * Returns true if the file exists. An I/O error is thrown, so that a disk failure is not mistaken for a missing
+     * file.
+     */
     public static boolean isThere(Path file) throws IOException {
         try {
             Files.readAttributes(file, BasicFileAttributes.class);
@@ -53,7 +60,7 @@ public final class DataDirectoryLook {
         }
     }
 
-    /** PG_VERSION; empty while there is no data directory. */
+    /** Returns the major version from PG_VERSION, or empty if there is no data directory. */
     public static Optional<Integer> majorVersion(Path data) {
         try {
             return Optional.of(Integer.parseInt(
@@ -63,7 +70,10 @@ public final class DataDirectoryLook {
         }
     }
 
-    /** As the log has told it. Empty also when it cannot be read: then the log tells soon. */
+    /**
+     * Returns the cluster's system identifier as last stored from the Raft log. Returns empty if the file cannot be
+     * read, in which case the Raft log soon supplies it again.
+     */
     public static Optional<Long> clustersSystem(ServerFiles files) {
         try {
             return Optional.of(Long.parseUnsignedLong(
@@ -74,8 +84,9 @@ public final class DataDirectoryLook {
     }
 
     /**
-     * False only where the state in pg_control is surely none of a clean shutdown: that saves running pg_controldata, which has the last word. The
-     * state follows the system identifier and two versions, in every release (pg_control.h, DBState).
+     * Returns false only if the state in pg_control is certainly not that of a clean shutdown. This avoids running
+     * pg_controldata, which is authoritative. In every PostgreSQL version, the state follows the system identifier and
+     * two version fields (pg_control.h, DBState).
      */
     public static boolean mayBeShutDown(byte[] control) {
         if (control.length < STATE_OFFSET + Integer.BYTES) {
@@ -94,7 +105,10 @@ public final class DataDirectoryLook {
         return state == SHUT_DOWN || state == SHUTTING_DOWN || state == IN_PRODUCTION;
     }
 
-    /** The first eight bytes of pg_control, in every version, in the machine's byte order. Unsigned. */
+    /**
+     * Returns the unsigned system identifier. In every version it is the first eight bytes of pg_control, in native
+     * byte order.
+     */
     public static Optional<Long> systemIdentifier(ServerFiles files) {
         byte[] bytes = new byte[Long.BYTES];
         try (DataInputStream control = new DataInputStream(Files.newInputStream(files.control()))) {

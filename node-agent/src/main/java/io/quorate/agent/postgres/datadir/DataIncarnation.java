@@ -22,12 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A random word of 16 hex digits that names one life of the data directory. It lies in the state directory, because clones and
- * rewinds copy whatever lies inside, beside the identity of the directory that it names: for any other directory, and without a
- * record, there is a new word. What a standby acknowledged or promised in one life counts for nothing in the next.
+ * Manages the incarnation of the data directory, which is a random ID of 16 hexadecimal digits. The record is stored in
+ * the state directory, because clones and rewinds copy everything inside the data directory. It includes the identity
+ * of the directory that it refers to, and a new ID is generated for any other directory or if the record is missing.
+ * Anything that a standby acknowledged or promised in one incarnation is void in the next.
  *
- * <p>The record also tells that the directory is this node's, should it have lost its fence. So one is begun only for a directory behind the
- * fence, and {@code detach-data} takes it away. Thread-safe.
+ * <p>The record also shows that the directory belongs to this node, even if it has lost its fence. A record is
+ * therefore created only for a fenced directory, and {@code detach-data} removes it. This class is thread-safe.
  */
 public final class DataIncarnation {
     private static final Logger LOG = LoggerFactory.getLogger(DataIncarnation.class);
@@ -53,9 +54,11 @@ public final class DataIncarnation {
     }
 
     /**
-     * The word of the directory as it stands now; a new one is durable before it is returned. Empty while there is no whole data
-     * directory, for one without a record that has no fence, and when the word cannot be told or written (a problem says so): then nothing here may count for anything. Cheap: a few
-     * looks at files, no read of the record after the first.
+     * Returns the incarnation ID of the current data directory. A new ID is durable before it is returned.
+     *
+     * <p>The result is empty if there is no complete data directory, if the directory has neither a record nor a fence,
+     * or if the ID cannot be determined or written, which is reported as a problem. The node's data must then not be
+     * relied on. This method is cheap: it checks a few file attributes, and reads the record only once.
      */
     public synchronized Optional<String> read() {
         try {
@@ -70,8 +73,7 @@ public final class DataIncarnation {
             problems.report(
                     TOPIC,
                     ProblemCode.INCARNATION_UNKNOWN,
-                    List.of("which life of the data directory this is cannot be told, so that it counts for nothing: "
-                            + e + " (" + files.incarnation() + ")"));
+                    List.of("could not determine the incarnation of the data directory, so the cluster cannot rely on its data: " + e + " (" + files.incarnation() + ")"));
             return Optional.empty();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -80,10 +82,11 @@ public final class DataIncarnation {
     }
 
     /**
-     * Whether the record names the directory as it stands now. Then it is this node's: whoever gives it back takes the record away. Changes
-     * nothing, and reads what other threads may have written.
+     * Returns true if the record refers to the current data directory. The directory then belongs to this node, because
+     * detaching it removes the record. This method changes nothing, and reads the record again because other threads
+     * may have written it.
      *
-     * @throws IOException when that cannot be told
+     * @throws IOException if this cannot be determined
      */
     public synchronized boolean isOfThisDirectory() throws IOException {
         if (!DataDirectoryLook.isThere(files.incarnation())) {
@@ -91,7 +94,7 @@ public final class DataIncarnation {
         }
         Optional<Life> recorded = recorded();
         if (recorded.isEmpty()) {
-            // Damaged, and not taken away.
+            // The record is corrupt, but it has not been removed.
             return true;
         }
         Life life = recorded.get();
@@ -103,26 +106,26 @@ public final class DataIncarnation {
             return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while looking at " + files.data());
+            throw new InterruptedIOException("interrupted while inspecting " + files.data());
         }
     }
 
-    /** A new life begins: an initdb, a clone or a rewind has ended. Durable when it returns. */
+    /** Durably starts a new incarnation after an initdb, a clone or a rewind has finished. */
     public synchronized String renew() throws IOException, InterruptedException {
-        return begin(DirectoryIdentity.of(files), "an initdb, a clone or a rewind has ended");
+        return begin(DirectoryIdentity.of(files), "an initdb, a clone or a rewind has finished");
     }
 
-    /** The directory is not this node's any more as soon as it has no fence. Durable when it returns. */
+    /** Durably removes the record, so that the directory stops belonging to this node as soon as it has no fence. */
     public synchronized void remove() throws IOException {
         writer.delete(files.incarnation());
         known = Optional.empty();
     }
 
     /**
-     * The life goes on in another directory, which holds all that this one held, and takes its place next. Durable when it returns: there is no
-     * moment at which that directory would pass for another's.
+     * Durably transfers the incarnation to another directory, which contains all data of this one and is about to
+     * replace it. That directory is therefore never mistaken for foreign data.
      *
-     * @param next with the place that it still has
+     * @param next the files of the other directory, at its current path
      */
     public synchronized void goOnIn(ServerFiles next) throws IOException, InterruptedException {
         Optional<Life> present = known.isPresent() || Files.notExists(files.incarnation()) ? known : recorded();
@@ -133,11 +136,11 @@ public final class DataIncarnation {
 
     private Optional<String> wordOf(DirectoryIdentity present) throws IOException, InterruptedException {
         if (Files.notExists(files.incarnation())) {
-            return beginBehindFence(present, "there is no record of this data directory");
+            return beginBehindFence(present, "no incarnation was recorded for it");
         }
         Optional<Life> recorded = known.isPresent() ? known : recorded();
         if (recorded.isEmpty()) {
-            return beginBehindFence(present, "its record cannot be understood");
+            return beginBehindFence(present, "its incarnation record is corrupt");
         }
         Life life = recorded.get();
         if (life.identity().equals(present)) {
@@ -148,10 +151,13 @@ public final class DataIncarnation {
             record(new Life(life.word(), life.born(), present));
             return Optional.of(life.word());
         }
-        return beginBehindFence(present, "another data directory stands in the place of the recorded one");
+        return beginBehindFence(present, "the recorded data directory has been replaced by a different one");
     }
 
-    /** The fence is looked for last: what has taken the directory's place since then is not named. */
+    /**
+     * Starts a new incarnation if the directory is fenced. The fence is checked last, so that a directory that has
+     * replaced this one in the meantime gets no record.
+     */
     private Optional<String> beginBehindFence(DirectoryIdentity present, String why)
             throws IOException, InterruptedException {
         return fence.isMarked() ? Optional.of(begin(present, why)) : Optional.empty();
@@ -160,7 +166,7 @@ public final class DataIncarnation {
     private String begin(DirectoryIdentity identity, String why) throws IOException, InterruptedException {
         Life life = new Life(String.format("%016x", random.nextLong()), birth(files), identity);
         record(life);
-        LOG.atInfo().addKeyValue("incarnation", life.word()).log("a new life of {} begins: {}", files.data(), why);
+        LOG.atInfo().addKeyValue("incarnation", life.word()).log("starting a new incarnation of data directory {}: {}", files.data(), why);
         return life.word();
     }
 
@@ -187,8 +193,8 @@ public final class DataIncarnation {
     }
 
     /**
-     * When the file was made, which a change of its owner leaves alone, as some container platforms make at every start. Java 17 cannot
-     * tell; not every file system knows.
+     * Returns the creation time of PG_VERSION. It is unaffected by a change of owner, which some container platforms
+     * make at every start. Java 17 cannot read it, and not every file system stores it.
      */
     private static String birth(ServerFiles of) throws InterruptedException {
         Path program = Path.of("/usr/bin/stat");
@@ -204,12 +210,16 @@ public final class DataIncarnation {
             String born = run.output().strip().replace(' ', '_');
             return run.isSuccess() && born.matches("[0-9]{4}-\\S+") ? born : NOT_KNOWN;
         } catch (IOException e) {
-            LOG.atDebug().log("stat cannot be run: {}", e.getMessage());
+            LOG.atDebug().log("could not run stat: {}", e.getMessage());
             return NOT_KNOWN;
         }
     }
 
-    /** @param born the moment at which the identity's file was made; {@link #NOT_KNOWN} where nobody can tell */
+    /**
+     * The stored record of an incarnation.
+     *
+     * @param born the creation time of the PG_VERSION file; {@link #NOT_KNOWN} if it cannot be determined
+     */
     private record Life(String word, String born, DirectoryIdentity identity) {
         String text() {
             return word + " born=" + born + " " + identity.text() + "\n";

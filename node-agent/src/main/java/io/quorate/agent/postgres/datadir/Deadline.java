@@ -117,7 +117,7 @@ public final class Deadline {
         return remaining().isZero();
     }
 
-    /** Returns a fixed deadline: this one as it stands now, or the limit from now on, whichever comes first. */
+    /** Returns a fixed deadline that is the earlier of this one, as it is now, and the given limit from now. */
     public Deadline atMost(Duration limit) {
         Duration left = remaining();
         return in(left.compareTo(limit) <= 0 ? left : limit);
@@ -128,24 +128,27 @@ public final class Deadline {
         return (progress.isPresent() ? "and made no progress for " : "within ") + length.toSeconds() + " s";
     }
 
-    /** Whole seconds, rounded up and at least 1: the unit of pgjdbc's time-outs, where 0 would mean none. */
+    /**
+     * Returns the remaining time in whole seconds, rounded up and at least 1. This is the unit of pgjdbc's timeouts,
+     * where 0 would mean no timeout.
+     */
     public int remainingSeconds() {
         return (int) Math.max(
                 1, Math.min(Integer.MAX_VALUE, remaining().plusMillis(999).toSeconds()));
     }
 
-    /** Asks again and again until the answer is yes. */
+    /** Polls the condition until it holds, and fails if the deadline passes first. */
     public void await(String what, Duration interval, Condition condition)
             throws OperationFailed, InterruptedException {
         while (!condition.holds()) {
             if (hasPassed()) {
-                throw new OperationFailed("the deadline passed while waiting " + what);
+                throw new OperationFailed("timed out while waiting " + what);
             }
             Thread.sleep(Math.max(1, Math.min(interval.toMillis(), remaining().toMillis())));
         }
     }
 
-    /** See {@link #await}. */
+    /** A condition that {@link #await} polls. */
     @FunctionalInterface
     public interface Condition {
         boolean holds() throws OperationFailed, InterruptedException;

@@ -11,31 +11,36 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Which data directory this is, by two of its files. PostgreSQL never touches PG_VERSION after initdb, and every copy has another one.
- * It writes pg_control in place, while a restore puts another file there, also one that leaves alone what has not changed. The device is left
- * out, because its number may differ after a restart of the machine.
+ * Identifies a data directory by two of its files. PostgreSQL never modifies PG_VERSION after initdb, and every copy
+ * has a different one. It updates pg_control in place, whereas a restore replaces that file, even a restore that skips
+ * unchanged files. The device number is omitted, because it may change after a reboot.
  *
- * @param inode of PG_VERSION; file systems give a number again, also soon, so that it proves nothing alone
- * @param changed the last change of PG_VERSION's owner, rights or content, which nobody can set
- * @param controlInode of pg_control
- * @param systemIdentifier unsigned
+ * @param inode the inode of PG_VERSION; file systems reuse inode numbers quickly, so this alone proves nothing
+ * @param changed the time of the last change of PG_VERSION's owner, permissions or content, which cannot be set
+ *     explicitly
+ * @param controlInode the inode of pg_control
+ * @param systemIdentifier the system identifier, unsigned
  */
 record DirectoryIdentity(long inode, String changed, long controlInode, long systemIdentifier) {
     private static final Pattern TEXT =
             Pattern.compile("inode=([0-9]+) changed=(\\S+) control=([0-9]+) system=([0-9]+)");
 
-    /** @throws IOException if there is no whole data directory, or it cannot be told */
+    /**
+     * Reads the identity of the data directory.
+     *
+     * @throws IOException if there is no complete data directory, or its identity cannot be determined
+     */
     static DirectoryIdentity of(ServerFiles files) throws IOException {
         Map<String, Object> version = attributes(versionFile(files));
         Map<String, Object> control = attributes(files.control());
         long system = DataDirectoryLook.systemIdentifier(files)
-                .orElseThrow(() -> new IOException("no system identifier can be read from " + files.control()));
+                .orElseThrow(() -> new IOException("could not read the system identifier from " + files.control()));
         if (version.get("ino") instanceof Long inode
                 && version.get("ctime") instanceof FileTime changed
                 && control.get("ino") instanceof Long controlInode) {
             return new DirectoryIdentity(inode, changed.toInstant().toString(), controlInode, system);
         }
-        throw new IOException("no inodes can be read in " + files.data());
+        throw new IOException("could not read inode numbers in " + files.data());
     }
 
     private static Map<String, Object> attributes(Path file) throws IOException {
@@ -46,7 +51,7 @@ record DirectoryIdentity(long inode, String changed, long controlInode, long sys
         return files.data().resolve("PG_VERSION");
     }
 
-    /** Empty when the text is not that of an identity. */
+    /** Parses an identity, or returns empty if the text is malformed. */
     static Optional<DirectoryIdentity> parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         return matcher.matches()
@@ -63,7 +68,10 @@ record DirectoryIdentity(long inode, String changed, long controlInode, long sys
                 + Long.toUnsignedString(systemIdentifier);
     }
 
-    /** The same file may be: only its owner or rights have been changed, or the inode's number was given a second time. */
+    /**
+     * Returns true if both identities may refer to the same directory. Either only the owner or permissions of
+     * PG_VERSION have changed, or its inode number was reused.
+     */
     boolean mayBe(DirectoryIdentity other) {
         return inode == other.inode && controlInode == other.controlInode && systemIdentifier == other.systemIdentifier;
     }

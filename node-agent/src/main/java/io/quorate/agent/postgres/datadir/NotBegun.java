@@ -1,6 +1,9 @@
 package io.quorate.agent.postgres.datadir;
 
-/** Something that an operation needs is missing: it has not begun, and the server and its data are what they were. */
+/**
+ * Thrown when a precondition of an operation is not met. The operation has not started, and the server and its data are
+ * unchanged.
+ */
 public final class NotBegun extends OperationFailed {
     private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,9 @@
 package io.quorate.agent.postgres.datadir;
 
-/** An operation cannot go on; the message names what failed and the remedy. Does not leave the adapter. */
+/**
+ * Thrown when an operation cannot continue. The message names what failed and the remedy. This exception never leaves
+ * the adapter.
+ */
 public class OperationFailed extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -7,11 +7,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What PostgreSQL's configuration may say of its log so that its words are where the agent reads them, in English; and the options that make
- * it so for one run of a program.
+ * Defines the logging settings with which PostgreSQL writes English messages to the place where the agent reads them,
+ * and the options that enforce these settings for one program run.
  */
 final class PlainLog {
-    /** With a form of the values that are as good. */
+    /** The value to enforce for each parameter, with a pattern of the values that are equally acceptable. */
     private static final Map<String, Choice> SETTINGS = new TreeMap<>(Map.of(
             "logging_collector", new Choice("off", "off"),
             "log_destination", new Choice("stderr", ".*(stderr|csvlog|jsonlog).*"),
@@ -30,7 +30,11 @@ final class PlainLog {
         return value.matches(Objects.requireNonNull(SETTINGS.get(name), name).asGood());
     }
 
-    /** @param asked a setting of which the configuration's own value is to count */
+    /**
+     * Returns the command-line options that enforce the logging settings.
+     *
+     * @param asked a parameter that is not overridden, because its configured value is being queried
+     */
     static List<String> options(String asked) {
         return SETTINGS.entrySet().stream()
                 .filter(setting -> !setting.getKey().equals(asked))

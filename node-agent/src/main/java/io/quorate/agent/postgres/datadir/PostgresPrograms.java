@@ -21,13 +21,16 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The programs of the PostgreSQL distribution, run as PostgreSQL's user. Passwords reach them by file only. */
+/** Runs the programs of the PostgreSQL distribution as PostgreSQL's user. Passwords are passed only in files. */
 public final class PostgresPrograms {
     private static final Duration SHORT = Duration.ofSeconds(10);
 
-    /** More than a start waits for the passphrase of its key: what a start takes is no fault. */
+    /**
+     * The timeout of a test start. It exceeds the time that a start waits for the passphrase of its key, so that this
+     * wait is not reported as a failure.
+     */
     private static final Duration TRIED_START = Duration.ofSeconds(20);
-    /** What changes the data directory, or the server in it. */
+    /** The programs that modify the data directory or control its server. */
     private static final Set<String> CHANGING = Set.of("initdb", "pg_basebackup", "pg_ctl", "pg_rewind", "pg_upgrade");
 
     /** These connect to another node as the replication role. */
@@ -46,7 +49,7 @@ public final class PostgresPrograms {
     private final LeftOverPrograms leftOvers;
     private final Optional<Integer> release;
 
-    /** Those of the release that the data directory has. */
+    /** Creates an instance that uses the programs of the data directory's major version. */
     public PostgresPrograms(ServerConfig settings, ServerAccount account, ServerFiles files) {
         this(settings, account, files, Optional.empty());
     }
@@ -61,27 +64,22 @@ public final class PostgresPrograms {
     }
 
     /**
-     * Those of this major release, whatever the data directory has.
+     * Returns an instance that uses the programs of the given major version, regardless of the data directory's
+     * version.
      *
-     * @throws NotBegun when they are not installed
+     * @throws NotBegun if those programs are not installed
      */
     public PostgresPrograms ofRelease(int number, Deadline deadline) throws OperationFailed, InterruptedException {
         PostgresPrograms all = new PostgresPrograms(settings, account, files, Optional.of(number));
         boolean isFound = ReleasePrograms.find(settings.binaries(), number).isPresent();
         if (!isFound && !all.version(deadline).matches(number + "\\D.*")) {
             throw new NotBegun(
-                    "the programs of PostgreSQL " + number + " are not installed on " + settings.node() + ": "
-                            + ReleasePrograms.place(settings.binaries(), number)
-                                    .map(place -> "there is no " + place + " (Debian, Ubuntu: apt install postgresql-"
-                                            + number + ")")
-                                    .orElse("postgres.binaries is " + settings.binaries()
-                                            + ", which has no number of a release: name a directory such as /usr/lib/postgresql/"
-                                            + number + "/bin"));
+                    "PostgreSQL " + number + " is not installed on " + settings.node() + ": " + ReleasePrograms.place(settings.binaries(), number).map(place -> "its programs were not found in " + place + " (Debian, Ubuntu: apt install postgresql-" + number + ")").orElse("postgres.binaries is " + settings.binaries() + ", which contains no version number: specify a directory such as /usr/lib/postgresql/" + number + "/bin"));
         }
         return all;
     }
 
-    /** Without data: the configured ones. */
+    /** Returns the directory of the programs. Without a data directory, this is the configured one. */
     public Path directory() {
         return release.or(() -> DataDirectoryLook.majorVersion(files.data()))
                 .flatMap(number -> ReleasePrograms.find(settings.binaries(), number))
@@ -93,13 +91,13 @@ public final class PostgresPrograms {
         return run(tool, arguments, deadline, line -> {});
     }
 
-    /** Hands over what it prints, line by line, on a thread of its own. */
+    /** Runs a program and passes its output to the reader, line by line, on a separate thread. */
     public ProgramRun run(String tool, List<String> arguments, Deadline deadline, Consumer<String> reader)
             throws OperationFailed, InterruptedException {
         return runLimited(tool, arguments, deadline::limit, reader);
     }
 
-    /** Also kills the program when the condition, which is polled twice a second, becomes false. */
+    /** Runs a program, and also kills it when the condition, which is polled twice a second, becomes false. */
     public ProgramRun runWhile(String tool, List<String> arguments, Deadline deadline, BooleanSupplier mayContinue)
             throws OperationFailed, InterruptedException {
         Programs.TimeLimit limit = started -> {
@@ -120,7 +118,7 @@ public final class PostgresPrograms {
         try {
             return programs.run(command(tool, arguments), environment, limit, reader);
         } catch (IOException e) {
-            throw new OperationFailed(tool + " cannot be started from " + directory(), e);
+            throw new OperationFailed("could not start " + tool + " from " + directory(), e);
         }
     }
 
@@ -135,7 +133,10 @@ public final class PostgresPrograms {
         return environment;
     }
 
-    /** pg_upgrade belongs to the new version but also connects to the old server, whose data directory has been renamed unless it only checks. */
+    /**
+     * Returns the oldest server version to which the program may connect. pg_upgrade belongs to the new version but
+     * also connects to the old server, whose data directory has been renamed unless it only checks.
+     */
     private int oldestServerVersion(String tool) {
         return release.filter(number -> !tool.equals("pg_upgrade"))
                 .or(() -> DataDirectoryLook.majorVersion(files.data()))
@@ -150,16 +151,16 @@ public final class PostgresPrograms {
     }
 
     /**
-     * Ends the programs of an agent that was lost while they ran. Call it before an operation: while one is under way, its own would be
-     * among them.
+     * Kills the programs that a previous agent left running when it died. Call this before an operation, because it
+     * would also kill the programs of a running operation.
      *
-     * @return the processes that were ended
+     * @return the pids of the killed processes
      */
     public List<Long> endLeftOver(Deadline deadline) throws IOException, InterruptedException {
         return leftOvers.endAll(deadline.atMost(TO_DIE).remaining());
     }
 
-    /** The same for a program that writes into the directory that it is started in. */
+    /** Runs a program in the given working directory, for programs that write files there. */
     public ProgramRun runIn(Path directory, String tool, List<String> arguments, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> command = new ArrayList<>(account.workloadCommand());
@@ -168,11 +169,11 @@ public final class PostgresPrograms {
         try {
             return programs.run(command, markedSessionEnvironment(tool), deadline::limit, line -> {});
         } catch (IOException e) {
-            throw new OperationFailed(tool + " cannot be started from " + directory(), e);
+            throw new OperationFailed("could not start " + tool + " from " + directory(), e);
         }
     }
 
-    /** Fails the operation when the program fails. */
+    /** Runs a program and returns its output. The operation fails if the program does. */
     public String output(String tool, List<String> arguments, Deadline deadline)
             throws OperationFailed, InterruptedException {
         ProgramRun run = run(tool, arguments, deadline);
@@ -186,11 +187,14 @@ public final class PostgresPrograms {
         try {
             return ControlData.parse(output("pg_controldata", List.of("-D", data.toString()), deadline.atMost(SHORT)));
         } catch (IllegalArgumentException e) {
-            throw new OperationFailed("the output of pg_controldata for " + data + " cannot be understood", e);
+            throw new OperationFailed("could not parse the output of pg_controldata for " + data, e);
         }
     }
 
-    /** Has the running server read its files again, without a session; whether it takes them over nobody says. */
+    /**
+     * Signals the running server to reload its configuration, without a session. There is no confirmation that it
+     * accepted the files.
+     */
     public void reload(Deadline deadline) throws OperationFailed, InterruptedException {
         String unused = output("pg_ctl", List.of("reload", "-D", files.data().toString()), deadline.atMost(SHORT));
     }
@@ -206,30 +210,33 @@ public final class PostgresPrograms {
         }
     }
 
-    /** Such as {@code 15.18}. */
+    /** Returns the PostgreSQL version of the programs, such as {@code 15.18}. */
     public String version(Deadline deadline) throws OperationFailed, InterruptedException {
         Matcher matcher = VERSION.matcher(output("postgres", List.of("--version"), deadline.atMost(SHORT)));
         return matcher.find() ? matcher.group(1) : "";
     }
 
-    /** The value that the server would start with. */
+    /** Returns the value of a parameter with which the server would start. */
     public String configured(String setting, Deadline deadline) throws OperationFailed, InterruptedException {
         return configured(files.config(), setting, deadline);
     }
 
-    /** The same with another configuration file. */
+    /** Returns the value of a parameter with which the server would start, given another configuration file. */
     public String configured(Path config, String setting, Deadline deadline)
             throws OperationFailed, InterruptedException {
         ProgramRun run = readConfiguration(config, setting, deadline);
         if (!run.isSuccess()) {
             throw new OperationFailed("postgres " + run.summary());
         }
-        // Warnings come first; the value may be empty.
+        // The value is on the last line, after any warnings, and may be empty.
         List<String> lines = run.output().lines().toList();
         return lines.isEmpty() ? "" : lines.get(lines.size() - 1).strip();
     }
 
-    /** Has PostgreSQL read a configuration file as for a start, and print the value of one setting; it fails when it would not start. */
+    /**
+     * Runs PostgreSQL to read a configuration file as at a start, and to print the value of one parameter. The run
+     * fails if the server would not start.
+     */
     public ProgramRun readConfiguration(Path config, String setting, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> arguments =
@@ -239,10 +246,10 @@ public final class PostgresPrograms {
     }
 
     /**
-     * Begins a start that cannot go far, in a directory that has next to nothing, with a configuration that is to be tried. Away from any terminal:
-     * nobody is there to type a passphrase.
+     * Validates a configuration by starting a server in an almost empty directory, where the start cannot get far. It
+     * runs without a terminal, because no user could enter a passphrase.
      *
-     * @param options more of them, which win
+     * @param options additional options, which take precedence
      */
     public ProgramRun tryStart(Path config, Path directory, List<String> options, Deadline deadline)
             throws OperationFailed, InterruptedException {
@@ -262,11 +269,14 @@ public final class PostgresPrograms {
         try {
             return programs.run(command, Map.of(), deadline.atMost(TRIED_START).remaining());
         } catch (IOException e) {
-            throw new OperationFailed("postgres cannot be started from " + directory(), e);
+            throw new OperationFailed("could not start postgres from " + directory(), e);
         }
     }
 
-    /** Whether the server's words are in the agent's file, in English. Not so when its configuration cannot be read. */
+    /**
+     * Returns true if the server writes English messages to the log file that the agent reads. Returns false if its
+     * configuration cannot be read.
+     */
     public boolean isLogPlain(Deadline deadline) throws InterruptedException {
         try {
             for (String name : PlainLog.names()) {
@@ -280,7 +290,7 @@ public final class PostgresPrograms {
         }
     }
 
-    /** One that is not PostgreSQL's, and works for it. The next agent ends it when this one is lost. */
+    /** Runs an external program that works for PostgreSQL. If this agent dies, the next agent kills the program. */
     public ProgramRun other(List<String> command, Deadline deadline, Consumer<String> reader)
             throws OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(account.workloadCommand());
@@ -288,13 +298,13 @@ public final class PostgresPrograms {
         try {
             return programs.run(all, markedSessionEnvironment(command.get(0)), deadline::limit, reader);
         } catch (IOException e) {
-            throw new OperationFailed(command.get(0) + " cannot be started", e);
+            throw new OperationFailed("could not start " + command.get(0), e);
         }
     }
 
     /**
-     * By the shell, as the archiver does; not in the data directory, where it would pass for a process of the server. PGDATA names it to who needs
-     * it.
+     * Runs an archive command through the shell, as the archiver does. It does not run in the data directory, where it
+     * would be mistaken for a server process. PGDATA names that directory for commands that need it.
      */
     public ProgramRun archive(String command, Deadline deadline) throws OperationFailed, InterruptedException {
         List<String> shell = new ArrayList<>(account.workloadCommand());
@@ -302,11 +312,11 @@ public final class PostgresPrograms {
         try {
             return programs.run(shell, Map.of("PGDATA", files.data().toString()), deadline::limit, line -> {});
         } catch (IOException e) {
-            throw new OperationFailed("no shell can be started for archive_command", e);
+            throw new OperationFailed("could not start a shell for archive_command", e);
         }
     }
 
-    /** Number of the user as whom PostgreSQL runs. */
+    /** Returns the numeric ID of the user as which PostgreSQL runs. */
     public String osUserId(Deadline deadline) throws OperationFailed, InterruptedException {
         List<String> command = new ArrayList<>(account.commandPrefix());
         command.addAll(List.of("id", "-u"));
@@ -315,15 +325,16 @@ public final class PostgresPrograms {
                     .output()
                     .strip();
         } catch (IOException e) {
-            throw new OperationFailed("id cannot be started", e);
+            throw new OperationFailed("could not start the program id", e);
         }
     }
 
     /**
-     * The server itself, in a session of its own: a signal to the agent's process group does not reach it.
+     * Starts the server in a new session, so that signals to the agent's process group do not reach it.
      *
-     * @param isLogPlain its log comes to the agent's file in English, whatever is configured
-     * @param libraries that it loads in the place of the configured ones
+     * @param isLogPlain whether to force English messages into the agent's server log file, regardless of the
+     *     configuration
+     * @param libraries the libraries to preload instead of the configured ones
      */
     public Process startServer(boolean isLogPlain, Optional<String> libraries) throws OperationFailed {
         List<String> command = new ArrayList<>(detached());
@@ -336,7 +347,7 @@ public final class PostgresPrograms {
         try {
             return programs.startDetached(command, Map.of(), files.log().toFile());
         } catch (IOException e) {
-            throw new OperationFailed("postgres cannot be started from " + directory(), e);
+            throw new OperationFailed("could not start postgres from " + directory(), e);
         }
     }
 
@@ -356,7 +367,10 @@ public final class PostgresPrograms {
         return command;
     }
 
-    /** These commands only read a file or send a signal. They share the agent's protection, so that they also answer under load. */
+    /**
+     * Returns true for commands that only read a file or send a signal. They share the agent's protection, so that they
+     * also respond under load.
+     */
     private static boolean isBrief(String tool, List<String> arguments) {
         return switch (tool) {
             case "pg_controldata" -> true;

@@ -14,7 +14,10 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** What people should know of this server and no operation has failed of, by topic. Thread-safe. */
+/**
+ * Collects, by topic, the problems of this server that operators should know about although no operation has failed.
+ * This class is thread-safe.
+ */
 public final class Problems {
     private static final Duration FOR_A_WHILE = Duration.ofMinutes(10);
 
@@ -26,7 +29,7 @@ public final class Problems {
     private boolean restartWaits;
     private BackupReport backups = BackupReport.NONE;
 
-    /** Replaces what was said about the topic; an empty list takes it back. */
+    /** Replaces the problems of a topic. An empty list clears them. */
     public synchronized void report(String topic, List<Remark> problems) {
         byTopic.put(topic, List.copyOf(problems));
     }
@@ -41,12 +44,12 @@ public final class Problems {
         return byTopic.getOrDefault(topic, List.of()).stream().map(Remark::text).toList();
     }
 
-    /** It is over, and whoever did it may look here for what has become of it: told for ten minutes. */
+    /** Reports a past problem for ten minutes, so that the user who caused it can still see the outcome. */
     public synchronized void tellForAWhile(Remark what) {
         past.put(what, Deadline.in(FOR_A_WHILE));
     }
 
-    /** The same of what harms nobody. */
+    /** Replaces the informational notes of a topic. */
     public synchronized void note(String topic, List<Remark> remarks) {
         notes.put(topic, List.copyOf(remarks));
     }
@@ -82,7 +85,10 @@ public final class Problems {
             }
         }
 
-        /** Returns the same measure, which also updates this note whenever a deadline polls it. */
+        /**
+         * Returns a progress measure that delegates to the given one, and also updates this note whenever a deadline
+         * polls it.
+         */
         public Progress showing(Progress progress, Supplier<String> detail) {
             return () -> {
                 Optional<?> value = progress.measure();
@@ -97,18 +103,21 @@ public final class Problems {
             note(topic(), List.of());
         }
 
-        /** Sorts before other topics, because a status carries only a limited number of notes. */
+        /** Returns a topic that sorts before all others, because a status carries only a limited number of notes. */
         private String topic() {
             return " " + operation;
         }
     }
 
-    /** As {@link #tellForAWhile}, of what harms nobody. */
+    /** Reports an informational note for ten minutes, like {@link #tellForAWhile}. */
     public synchronized void noteForAWhile(Remark what) {
         pastNotes.put(what, Deadline.in(FOR_A_WHILE));
     }
 
-    /** Why the server does not stream, in its own words; empty when it does, or says nothing. */
+    /**
+     * Sets PostgreSQL's own error message about why it does not stream. The value is empty if it streams or has logged
+     * no reason.
+     */
     public synchronized void complain(Optional<Remark> words) {
         complaint = words;
     }

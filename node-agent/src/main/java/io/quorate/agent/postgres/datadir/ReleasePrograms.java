@@ -6,21 +6,26 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The programs of another major release: installed beside the ones that are known, in a directory that differs by its number only. */
+/**
+ * Locates the programs of another major version. They are expected next to the known ones, in a directory whose path
+ * differs only in the version number.
+ */
 final class ReleasePrograms {
     private static final Pattern PLACE = Pattern.compile("(.*/(?:pgsql-)?)[0-9]+(/bin)");
 
     private ReleasePrograms() {}
 
     /**
-     * @param known programs of any release
-     * @return empty where they are not installed, or the known ones lie in a directory without a number
+     * Returns the directory with the programs of the given major version.
+     *
+     * @param known the program directory of any version
+     * @return empty if the programs are not installed, or if the known directory has no version number
      */
     static Optional<Path> find(Path known, int release) {
         return place(known, release).filter(directory -> Files.isExecutable(directory.resolve("postgres")));
     }
 
-    /** Where they would be. */
+    /** Returns the directory in which the programs of the given major version would be installed. */
     static Optional<Path> place(Path known, int release) {
         Matcher place = PLACE.matcher(known.toString());
         return place.matches() ? Optional.of(Path.of(place.group(1) + release + place.group(2))) : Optional.empty();

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a release leaves in the place of the {@link DataIncarnation}: how the data were then. By it they are known again as long as nobody has
- * started them, because every start writes pg_control.
+ * Records the state of a data directory when it is detached from Quorate, in place of the {@link DataIncarnation}. The
+ * record identifies the data only until a server is started on it, because every start writes pg_control.
  */
 public final class ReleaseRecord {
     private static final int LINES = 3;
@@ -28,7 +28,10 @@ public final class ReleaseRecord {
         this.writer = writer;
     }
 
-    /** Durable when it returns. Without an incarnation nothing is known of the data, and nothing is left of an earlier release. */
+    /**
+     * Writes the record durably. If the data directory has no incarnation, nothing is known about the data, so any
+     * record of an earlier detach is deleted instead.
+     */
     public void write(ControlData control) throws IOException {
         if (DataDirectoryLook.isThere(files.incarnation())) {
             String life = Files.readString(files.incarnation()).strip();
@@ -42,18 +45,21 @@ public final class ReleaseRecord {
         writer.delete(files.released());
     }
 
-    /** The last checkpoint at the release; empty when nothing is known of one. */
+    /** Returns the last checkpoint at the time of the detach, or empty if no detach is recorded. */
     public Optional<String> checkpoint() throws IOException {
         return read().map(lines -> lines.get(1));
     }
 
-    /** Nobody has started the data since. */
+    /** Returns true if a detach is recorded and no server has been started on the data directory since. */
     public boolean isStillTrue() throws IOException {
         Optional<List<String>> lines = read();
         return lines.isPresent() && lines.get().get(0).equals(digest());
     }
 
-    /** Their life goes on; where it cannot, the next agent begins another. */
+    /**
+     * Restores the recorded incarnation of the data directory and deletes the record. If there is no valid record, the
+     * next agent begins a new incarnation.
+     */
     public void takeBack() throws IOException {
         Optional<List<String>> lines = read();
         if (lines.isPresent()) {
@@ -75,7 +81,7 @@ public final class ReleaseRecord {
             byte[] control = Files.readAllBytes(files.control());
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(control));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available, although every Java runtime must provide it", e);
         }
     }
 }

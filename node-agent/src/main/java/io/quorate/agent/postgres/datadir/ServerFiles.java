@@ -4,12 +4,15 @@ import io.quorate.agent.postgres.LocalSocket;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/** Where the files of this node's server are. The state directory holds everything that the agent writes for PostgreSQL. */
+/**
+ * Defines the paths of the files of this node's PostgreSQL server. The state directory holds everything that the agent
+ * writes for PostgreSQL.
+ */
 public record ServerFiles(Path data, Path state) {
-    /** Below a data directory. */
+    /** The name of the WAL directory inside a data directory. */
     public static final String WAL = "pg_wal";
 
-    /** The same; what ALTER SYSTEM writes. */
+    /** The name of the file in a data directory that ALTER SYSTEM writes. */
     public static final String AUTO_CONFIG = "postgresql.auto.conf";
 
     public Path config() {
@@ -24,117 +27,140 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("pg_ident.conf");
     }
 
-    /** primary_conninfo and the slot; empty settings while the node has no upstream. */
+    /**
+     * Returns the file that sets primary_conninfo and primary_slot_name. Both are empty while the node has no upstream.
+     */
     public Path upstream() {
         return state.resolve("upstream.conf");
     }
 
-    /** What commits wait for. */
+    /** Returns the file that defines the synchronous standbys that commits wait for. */
     public Path standbys() {
         return state.resolve("standbys.conf");
     }
 
-    /** The epoch of the last primacy that the server belonged to. */
+    /** Returns the file that holds the last epoch in which this server was the primary or one of its standbys. */
     public Path epoch() {
         return state.resolve("epoch.conf");
     }
 
-    /** The epoch before which nothing is received any more. */
+    /**
+     * Returns the file that holds this node's promise: the epoch below which it no longer accepts WAL from any primary.
+     */
     public Path promise() {
         return state.resolve("promise");
     }
 
-    /** Whether clients are admitted, as a setting that sessions can read. */
+    /** Returns the file with the parameter that shows sessions whether the server accepts client connections. */
     public Path admission() {
         return state.resolve("admission.conf");
     }
 
-    /** Changes with every reload, so that a session can tell that it has been read. */
+    /**
+     * Returns the file whose content changes with every reload, so that a session can detect that the reload has taken
+     * effect.
+     */
     public Path reload() {
         return state.resolve("reload.conf");
     }
 
-    /** Settings that had to be raised for the server to start as a standby; usually none. */
+    /**
+     * Returns the file with parameters that had to be raised so that the server could start as a standby. It is usually
+     * empty.
+     */
     public Path minimums() {
         return state.resolve("minimums.conf");
     }
 
-    /** Settings in the place of those of the user's file that no node may have; usually none. */
+    /**
+     * Returns the file that overrides values in the user's configuration file that are not allowed on any node. It is
+     * usually empty.
+     */
     public Path floors() {
         return state.resolve("floors.conf");
     }
 
-    /** How clients are offered TLS, unless the user has said so himself. */
+    /**
+     * Returns the file with the TLS parameters for client connections, which apply unless the user has configured TLS.
+     */
     public Path tls() {
         return state.resolve("tls.conf");
     }
 
-    /** Settings in the place of those for TLS with which the server does not start; usually none. */
+    /** Returns the file that overrides TLS parameters with which the server fails to start. It is usually empty. */
     public Path tlsPassedOver() {
         return state.resolve("tls.passed-over.conf");
     }
 
-    /** A key with a certificate that nobody knows, for when there is no other. */
+    /**
+     * Returns the file with a fallback key and an untrusted certificate, used when no other certificate is available.
+     */
     public Path spareCertificate() {
         return state.resolve("spare.pem");
     }
 
-    /** Parameters that are the same on all nodes. */
+    /** Returns the file with the cluster-wide parameters. */
     public Path settings() {
         return state.resolve("settings.conf");
     }
 
-    /** Those that the server last started with. */
+    /** Returns the file with the cluster-wide parameters that the server last started with. */
     Path startedSettings() {
         return state.resolve("settings.started.conf");
     }
 
-    /** Those that it did not take, after a line that says why. */
+    /** Returns the file with the cluster-wide parameters that the server rejected. Its first line gives the reason. */
     Path refusedSettings() {
         return state.resolve("settings.refused.conf");
     }
 
-    /** Lines for clients that are the same on all nodes. */
+    /** Returns the file with the cluster-wide pg_hba.conf rules. */
     public Path clients() {
         return state.resolve("clients.conf");
     }
 
-    /** Lines of pg_ident.conf that are the same on all nodes. */
+    /** Returns the file with the cluster-wide pg_ident.conf mappings. */
     public Path clientMaps() {
         return state.resolve("client_maps.conf");
     }
 
-    /** What is known of the slots that are the same on all nodes. */
+    /** Returns the file that records the state of the cluster-wide replication slots on this node. */
     public Path slotMarks() {
         return state.resolve("slots.txt");
     }
 
-    /** The number of the last timeline before which the WAL archive is known to have a gap. */
+    /** Returns the file with the number of the last timeline before which the WAL archive is known to have a gap. */
     public Path archiveGap() {
         return state.resolve("archive_gap.txt");
     }
 
-    /** Up to where the WAL archive is whole. */
+    /** Returns the file with the position up to which the WAL archive is complete. */
     public Path archiveMark() {
         return state.resolve("archive.txt");
     }
 
-    /** Names of slots that a server had before Quorate, until they are those of all nodes. */
+    /**
+     * Returns the file that lists the replication slots that the server had before adoption, until they become
+     * cluster-wide slots.
+     */
     public Path formerSlots() {
         return state.resolve("former_slots.txt");
     }
 
-    /** The settings of all nodes once more, where every backup has them. */
+    /**
+     * Returns the file with a copy of the cluster-wide settings. It is in the data directory, so that every backup
+     * includes it.
+     */
     public Path settingsCopy() {
         return data.resolve("quorate.settings");
     }
 
-    /** Copies of the primary's logical slots, for the next start. */
+    /** Returns the directory with copies of the primary's logical slots, which are installed at the next start. */
     public Path stagedSlots() {
         return state.resolve("slots");
     }
 
-    /** Configuration that is tried, and no server starts with. */
+    /** Returns the directory for configuration that is being validated. No server is started with it. */
     public Path trial() {
         return state.resolve("trial");
     }
@@ -159,7 +185,7 @@ public record ServerFiles(Path data, Path state) {
         return logDirectory().resolve("postgresql.log");
     }
 
-    /** What rewinds have discarded, each in a directory of its own. */
+    /** Returns the directory that retains what rewinds have discarded, with one subdirectory for each rewind. */
     public Path divergent() {
         return state.resolve("divergent");
     }
@@ -168,17 +194,17 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("unfinished");
     }
 
-    /** Of which database system the cluster's data are, as the log has told. */
+    /** Returns the file with the cluster's system identifier, as recorded in the Raft log. */
     public Path clustersSystem() {
         return state.resolve("system_identifier");
     }
 
-    /** Which life of the data directory this is. */
+    /** Returns the file that identifies the current incarnation of the data directory. */
     Path incarnation() {
         return state.resolve("incarnation");
     }
 
-    /** How the data were when they were given back. */
+    /** Returns the file that records the state of the data directory when it was detached from Quorate. */
     public Path released() {
         return state.resolve("released");
     }
@@ -191,17 +217,23 @@ public record ServerFiles(Path data, Path state) {
         return data.resolve("global").resolve("pg_control");
     }
 
-    /** A clone is made here, and takes the data directory's place when it is whole. */
+    /** Returns the directory in which a clone is built. It replaces the data directory once the clone is complete. */
     public Path cloning() {
         return beside(".cloning");
     }
 
-    /** A new major release's data are made here, and take the data directory's place when the log says that they are the cluster's. */
+    /**
+     * Returns the directory in which the data for a new major version is built. It replaces the data directory once the
+     * Raft log records it as the cluster's data.
+     */
     public Path upgrading() {
         return beside(".upgrading");
     }
 
-    /** The data directory's place until the log has decided between it and {@link #upgrading}. */
+    /**
+     * Returns the path to which the data directory is moved until the Raft log has decided between it and
+     * {@link #upgrading}.
+     */
     public Path beforeUpgrade() {
         return beside(".before-upgrade");
     }

@@ -12,7 +12,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** The file that PostgreSQL's messages go to, kept at a bounded size: one older file is kept beside it. */
+/**
+ * Manages the server log, the file that receives PostgreSQL's messages. The size is bounded by rotation, which keeps
+ * one older file.
+ */
 public final class ServerLog {
     private static final long LIMIT = 16L << 20;
     private static final int TAIL = 1500;
@@ -20,7 +23,10 @@ public final class ServerLog {
 
     private final Path file;
 
-    /** PostgreSQL's own note of where its collector writes; each start begins without it. */
+    /**
+     * PostgreSQL's {@code current_logfiles}, which names the files that the logging collector writes. It is absent at
+     * the beginning of each start.
+     */
     private final Path collecting;
 
     private final FileOwner owner;
@@ -42,7 +48,11 @@ public final class ServerLog {
         return Files.exists(file) ? Files.size(file) : 0;
     }
 
-    /** Copies and empties it when it has grown too large. The server goes on writing at its end, which is then the beginning. On a nearly full volume only the end is copied, so that the rotation frees space and cannot prevent a start. */
+    /**
+     * Copies and truncates the log when it has grown too large. The server appends, so it continues at the start of the
+     * truncated file. On a nearly full volume only the end is copied, so that the rotation frees space and cannot
+     * prevent a start.
+     */
     public void keepBounded() throws IOException {
         if (size() <= LIMIT) {
             return;
@@ -67,14 +77,17 @@ public final class ServerLog {
     }
 
     /**
-     * For people: where the server's own collector has taken over, the end of the file that it writes now. It may begin before this start, so
-     * nothing is decided by it.
+     * Returns the end of the log for a message to the operator. If the logging collector is running, the text comes
+     * from its current file and may predate this start, so it must not be used for decisions.
      */
     public String toldSince(long size) {
         return collected().map(file -> tail(file, 0)).orElseGet(() -> tailSince(size));
     }
 
-    /** The file with most of it for people, if there are several. */
+    /**
+     * Returns the current file of the logging collector, if any. Among several files, the plain-text (stderr) one is
+     * preferred.
+     */
     private Optional<Path> collected() {
         try {
             return Files.exists(collecting)
@@ -88,27 +101,32 @@ public final class ServerLog {
         }
     }
 
-    /** The last lines that were written after the file had the given size, on one line for a message. */
+    /** Returns the last lines written after the log had the given size, joined into one line for a message. */
     public String tailSince(long size) {
         return tail(file, size);
     }
 
     private static String tail(Path file, long size) {
         try {
-            return "its log (" + file + ") ends with: "
-                    + since(file, size, TAIL).strip().replace("\n", " | ");
+            return "the server log (" + file + ") ends with: " + since(file, size, TAIL).strip().replace("\n", " | ");
         } catch (IOException e) {
-            return "its log (" + file + ") cannot be read: " + e.getMessage();
+            return "could not read the server log (" + file + "): " + e.getMessage();
         }
     }
 
-    /** How large the file is that the server writes now, its collector's if that has taken over. */
+    /**
+     * Returns the size of the file that the server currently writes, which is the logging collector's file if the
+     * collector is running.
+     */
     public long written() throws IOException {
         Path now = collected().orElse(file);
         return Files.exists(now) ? Files.size(now) : 0;
     }
 
-    /** What has come to that file since it had the given size, at most so many bytes of its end. */
+    /**
+     * Returns the text appended to the server's current log file since it had the given size, limited to the last
+     * {@code maxBytes} bytes.
+     */
     public String since(long size, int most) throws IOException {
         return since(collected().orElse(file), size, most);
     }

@@ -1,14 +1,16 @@
 package io.quorate.agent.postgres.datadir;
 
 /**
- * Builds the startup options of every session that the agent or one of its programs opens. Startup options take precedence over the settings of the
- * server, the database and the role, so none of those can break such a session. A parameter that the server does not know, or that the role may not
- * set, is a fatal error; the options therefore depend on the version and on the role. Pure.
+ * Builds the startup options of every session that the agent or one of its programs opens. Startup options take
+ * precedence over the settings of the server, the database and the role, so none of those can break such a session. A
+ * parameter that the server does not know, or that the role may not set, is a fatal error; the options therefore depend
+ * on the version and on the role.
  */
 public final class SessionOptions {
     /**
-     * Any role may set these in every supported version. No statement waits for synchronous standbys, because it may be the one that lets them
-     * connect. A standby refuses every statement of a serializable session. A library for every session may be missing on this node.
+     * The options that any role may set in every supported version. No statement waits for synchronous standbys,
+     * because it may be the statement that allows them to connect. A standby rejects every statement of a serializable
+     * session. A preloaded session library may be missing on this node.
      */
     private static final String OF_ANY_ROLE = "-c search_path=pg_catalog -c default_transaction_read_only=off"
             + " -c default_transaction_isolation=read\\ committed -c synchronous_commit=local -c role=none"
@@ -17,8 +19,9 @@ public final class SessionOptions {
             + " -c idle_in_transaction_session_timeout=0 -c lock_timeout=0";
 
     /**
-     * The agent's statements are kept out of the server log and of pg_stat_statements; without that library the parameter is an unused placeholder.
-     * Each check of the configuration, one every few seconds, would otherwise log every optional file that is missing.
+     * The options that keep the agent's statements out of the server log and out of pg_stat_statements; without that
+     * library the parameter is an unused placeholder. Each configuration check, one every few seconds, would otherwise
+     * log every missing optional file.
      */
     private static final String OF_SUPERUSER = " -c session_preload_libraries= -c temp_file_limit=-1"
             + " -c log_statement=none -c log_duration=off -c log_min_duration_statement=-1 -c log_min_messages=fatal"
@@ -26,18 +29,30 @@ public final class SessionOptions {
 
     private static final String NO_STATEMENT_TIMEOUT = " -c statement_timeout=0";
 
-    /** The JDBC driver sets the encoding and the date style itself; libpq does not. SQL_ASCII turns conversion off, so that it cannot fail. */
+    /**
+     * The options for libpq programs. The JDBC driver sets the encoding and the date style itself, but libpq does not.
+     * SQL_ASCII disables encoding conversion, so that it cannot fail.
+     */
     private static final String OF_PROGRAM =
             NO_STATEMENT_TIMEOUT + " -c client_encoding=SQL_ASCII -c DateStyle=ISO,MDY -c client_min_messages=warning";
 
-    /** The agent reads the messages of programs, and a damaged page must be an error in a dump or a verification. */
+    /**
+     * The options for programs that run as a superuser. The agent parses their messages, and a damaged page must be an
+     * error in a dump or a verification.
+     */
     private static final String OF_SUPERUSER_PROGRAM =
             " -c lc_messages=C -c zero_damaged_pages=off -c ignore_checksum_failure=off";
 
-    /** Up to version 14 a replication session also loads the libraries for every session. */
+    /**
+     * The options for replication sessions. Up to PostgreSQL 14, such a session also loads the preloaded session
+     * libraries.
+     */
     public static final String FOR_REPLICATION = "-c session_preload_libraries= -c local_preload_libraries=";
 
-    /** For a session of the replication role with another node, whose version is unknown until it has begun: see {@link #afterLogin}. */
+    /**
+     * The options for a session of the replication role on another node, whose version is unknown before login. See
+     * {@link #afterLogin}.
+     */
     public static final String FOR_UPSTREAM = OF_ANY_ROLE + NO_STATEMENT_TIMEOUT;
 
     private static final int WITH_IDLE_SESSION_TIMEOUT = 14;

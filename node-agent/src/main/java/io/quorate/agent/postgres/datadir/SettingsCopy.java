@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The settings of all nodes in a file of the data directory, which every backup has: a cluster that is founded anew on restored data begins
- * with them. In the form that {@code clusterctl settings edit --file} reads.
+ * Formats and parses the copy of the cluster-wide settings in the data directory. Every backup includes the file, so a
+ * new cluster that is created from restored data starts with those settings. The format is the one that
+ * {@code clusterctl settings edit --file} reads.
  */
 public final class SettingsCopy {
     private static final String HEADER = """
@@ -40,9 +41,9 @@ public final class SettingsCopy {
     }
 
     /**
-     * Empty when there is none.
+     * Reads the settings from the file, or returns empty if the file does not exist.
      *
-     * @throws IOException also when somebody has changed it into something else; the message names the file
+     * @throws IOException if the file cannot be read or parsed; the message names the file
      */
     public static Optional<PostgresSettings> read(Path file) throws IOException {
         if (Files.notExists(file)) {
@@ -52,8 +53,7 @@ public final class SettingsCopy {
             return Optional.of(parse(Files.readString(file)));
         } catch (IllegalArgumentException | IOException e) {
             throw new IOException(
-                    file + " has settings of a cluster that cannot be read: " + e.getMessage()
-                            + "; correct it, or remove it to begin without them",
+                    "could not read the cluster-wide settings in " + file + ": " + e.getMessage() + "; correct the file, or remove it to start without these settings",
                     e);
         }
     }
@@ -72,14 +72,14 @@ public final class SettingsCopy {
                 slots.add(slot(line.substring(SLOT.length())));
             } else if (!line.isEmpty() && !line.startsWith("#")) {
                 ConfigLine setting = ConfigLine.parse(RawText.of(line))
-                        .orElseThrow(() -> new IllegalArgumentException("'" + line + "' is no setting"));
+                        .orElseThrow(() -> new IllegalArgumentException("'" + line + "' is not a valid setting"));
                 parameters.put(setting.name(), RawText.readable(setting.value()));
             }
         }
         return new PostgresSettings(parameters, hbaLines, identLines).withSlots(slots);
     }
 
-    /** A database's name may have colons. */
+    /** Parses {@code name} or {@code name:database:plugin}. The database name may contain colons. */
     private static PermanentSlot slot(String text) {
         String[] parts = text.split(":", 2);
         int end = parts.length < 2 ? -1 : parts[1].lastIndexOf(':');

@@ -9,8 +9,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The parameters that are the same on all nodes, as this node's server reads them, as it last started with them, and as it did not take
- * them. Thread-safe: a start and a change may meet.
+ * Stores three versions of the cluster-wide parameters: the one that this node's server reads, the one that it last
+ * started with, and the one that it rejected. This class is thread-safe, because a server start and a settings change
+ * can run concurrently.
  */
 public final class SettingsFiles {
     private final ServerFiles files;
@@ -22,7 +23,7 @@ public final class SettingsFiles {
         this.writer = writer;
     }
 
-    /** The cluster has recorded this version: the next start is to have it. */
+    /** Remembers the version that the cluster has recorded, so that the next server start uses it. */
     public void recorded(SettingsVersion version) {
         recorded = version;
     }
@@ -31,12 +32,12 @@ public final class SettingsFiles {
         return recorded;
     }
 
-    /** What the server reads; empty before the first. */
+    /** Returns the parameters that the server reads, or an empty string if none have been written yet. */
     public synchronized String current() throws IOException {
         return read(files.settings());
     }
 
-    /** Before the first settings: PostgreSQL logs at each reading that a file is not there. */
+    /** Creates an empty parameter file if none exists yet, because PostgreSQL logs a missing file at every reload. */
     public synchronized void makeMissing() throws IOException {
         put(current());
     }
@@ -46,7 +47,7 @@ public final class SettingsFiles {
         writer.writeChanged(files.settings(), text);
     }
 
-    /** What it last came up with; empty before the first. */
+    /** Returns the parameters that the server last started with, or an empty string before the first start. */
     public synchronized String started() throws IOException {
         return read(files.startedSettings());
     }
@@ -55,12 +56,12 @@ public final class SettingsFiles {
         writer.writeChanged(files.startedSettings(), text);
     }
 
-    /** It is not tried again until there are other ones. */
+    /** Records that the server rejected these parameters. They are not tried again until the parameters change. */
     public synchronized void refuse(String text, String reason) throws IOException {
         writer.write(files.refusedSettings(), "# " + reason.replaceAll("\\s+", " ") + "\n" + text);
     }
 
-    /** Why the server does not take these; empty when nothing speaks against them. */
+    /** Returns the reason why the server rejected these parameters, or empty if it has not rejected them. */
     public synchronized Optional<String> refusal(String text) throws IOException {
         String refused = read(files.refusedSettings());
         int end = refused.indexOf('\n');

@@ -16,13 +16,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What this node knows of its slots that are the same on all nodes: a line for each, with the epoch in which it was last sound, or that it is
- * not. It outlives the agent and a change of the primary. Thread-safe.
+ * Stores the state of the cluster-wide replication slots on this node. The file has one line per slot, with either the
+ * epoch in which the slot was last valid or a mark that it is invalid. The state survives agent restarts and changes of
+ * the primary. This class is thread-safe.
  */
 public final class SlotMarks {
-    /** Its consumer would miss changes, or meet what cannot be decoded. */
+    /** The mark of an invalid slot: its consumer would miss changes, or encounter WAL that cannot be decoded. */
     private static final String UNSOUND = "unsound";
-    /** No slot is called so: the last version of the settings that was seen. */
+    /** The key under which the latest known settings version is stored. It is not a valid slot name. */
     private static final String VERSION = ".";
 
     private final Path file;
@@ -34,7 +35,7 @@ public final class SlotMarks {
         this.writer = writer;
     }
 
-    /** While a promotion decides which slots it takes over. */
+    /** Returns true while a promotion is deciding which slots it takes over. */
     public synchronized boolean isInSuccession() {
         return isInSuccession;
     }
@@ -53,7 +54,10 @@ public final class SlotMarks {
         return UNSOUND.equals(all().get(slot));
     }
 
-    /** On the primary of this epoch: it is not, nor has it been taken over from the primary before. */
+    /**
+     * Returns true if, on the primary of the given epoch, the slot is marked invalid or has not been taken over from
+     * the previous primary.
+     */
     public synchronized boolean isUnsound(String slot, Epoch epoch) throws IOException {
         String mark = all().getOrDefault(slot, text(epoch));
         return !mark.equals(text(epoch));
@@ -71,7 +75,11 @@ public final class SlotMarks {
         put(slot, UNSOUND);
     }
 
-    /** @param epoch of the primary that was asked */
+    /**
+     * Marks the slot as invalid, unless it is marked valid in a later epoch.
+     *
+     * @param epoch the epoch of the primary that was queried
+     */
     public synchronized void unsound(String slot, Epoch epoch) throws IOException {
         put(slot, UNSOUND, epoch);
     }
@@ -83,7 +91,10 @@ public final class SlotMarks {
         }
     }
 
-    /** False for a version from before the last one that was seen: a log that is catching up tells the past. */
+    /**
+     * Returns false if the settings version is older than the latest known one. This happens while the Raft log is
+     * being replayed.
+     */
     public synchronized boolean isLatest(long version) throws IOException {
         return version >= Long.parseLong(all().getOrDefault(VERSION, "0"));
     }
@@ -95,10 +106,11 @@ public final class SlotMarks {
     }
 
     /**
-     * This server follows nobody any more, and is primary of another epoch: what was sound in the one before stays so, and nothing else. A
-     * logical slot keeps its mark of the epoch before: it is not sound in this one yet.
+     * Updates the marks when this server becomes the primary of a new epoch. Only slots that were valid in the previous
+     * epoch stay valid. A logical slot keeps its mark from the previous epoch, because it is not yet valid in the new
+     * one.
      *
-     * @param wanted slots that the primary before should have had, also if this node has not heard of them
+     * @param wanted the slots that the previous primary should have had, including any that this node has no mark for
      */
     public synchronized void succeed(Epoch before, Epoch epoch, List<PermanentSlot> wanted) throws IOException {
         Map<String, String> marks = all();
@@ -131,7 +143,10 @@ public final class SlotMarks {
                 : Optional.empty();
     }
 
-    /** What was seen in one epoch says nothing of a later one: whoever was slow comes too late. */
+    /**
+     * Stores the mark unless the slot is already marked with a later epoch. A delayed observation from an earlier epoch
+     * says nothing about a later one.
+     */
     private void put(String slot, String mark, Epoch epoch) throws IOException {
         String present = all().getOrDefault(slot, "");
         if (!present.matches("[0-9]+") || Long.parseLong(present) <= epoch.number()) {

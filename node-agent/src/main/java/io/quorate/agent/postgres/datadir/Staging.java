@@ -6,12 +6,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The two directories beside the data directory that are in use while its contents are replaced. Their names appear in the messages of other
- * programs. Earlier agents used the names of {@link #UPGRADE} for a restore too, so each start examines both pairs.
+ * Names the two sibling directories of the data directory that are used while its contents are replaced. Their names
+ * appear in the messages of other programs. Earlier agent versions also used the names of {@link #UPGRADE} for a
+ * restore, so each start examines both pairs.
  */
 public enum Staging {
     UPGRADE("upgrade"),
-    /** Also for the return to retained data. The agent deletes and renames these directories, so their names are none that a person would choose. */
+    /**
+     * The directories for a restore, and for a rollback to retained data. The agent deletes and renames them, so they
+     * have names that an operator would not choose.
+     */
     RESTORE("restore");
 
     private final String operation;
@@ -20,22 +24,25 @@ public enum Staging {
         this.operation = operation;
     }
 
-    /** Returns the name of the operation in the log. */
+    /** Returns the name of the operation for log messages. */
     public String operation() {
         return operation;
     }
 
-    /** Returns the directory in which the new data are prepared. */
+    /** Returns the directory in which the new data is prepared. */
     public Path incoming(ServerFiles files) {
         return this == UPGRADE ? files.upgrading() : files.beside(".quorate-incoming");
     }
 
-    /** Returns the directory that holds the present data until the Raft log has decided which data are the cluster's. */
+    /**
+     * Returns the directory that holds the current data until the Raft log has decided which data belongs to the
+     * cluster.
+     */
     public Path outgoing(ServerFiles files) {
         return this == UPGRADE ? files.beforeUpgrade() : files.beside(".quorate-outgoing");
     }
 
-    /** Returns the directory that holds the present data while they are being replaced. */
+    /** Returns the directory that holds the current data while it is being replaced, or empty if there is none. */
     public static Optional<Path> displaced(ServerFiles files) {
         return Stream.of(values())
                 .map(staging -> staging.outgoing(files))

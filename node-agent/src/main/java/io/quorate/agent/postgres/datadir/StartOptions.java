@@ -11,14 +11,18 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a server was last started with: PostgreSQL notes it in {@code postmaster.opts}, each argument in quotes and nothing escaped. Such settings
- * win over those of all files. Raw.
+ * Parses the command-line options that a server was last started with. PostgreSQL records them in
+ * {@code postmaster.opts}, with each argument quoted and nothing escaped. These parameters override those in all
+ * configuration files. Values are returned as raw text, without decoding.
  */
 public final class StartOptions {
-    /** The directory in which it looked for its configuration, among the settings. */
+    /** The key of the configuration directory option in the returned map. */
     public static final String DIRECTORY = "-D";
 
-    /** Letters that a value follows (src/backend/postmaster/postmaster.c). Without a name: they are for its developers. */
+    /**
+     * The option letters that take a value, with their parameter names (src/backend/postmaster/postmaster.c). An empty
+     * name marks an option for PostgreSQL developers.
+     */
     private static final Map<String, String> WITH_VALUE = Map.ofEntries(
             Map.entry("D", DIRECTORY),
             Map.entry("B", "shared_buffers"),
@@ -41,7 +45,7 @@ public final class StartOptions {
 
     private StartOptions() {}
 
-    /** By name, in lower case; empty when no server has run there. */
+    /** Returns the parameters by lower-case name. The map is empty if no server has run in the data directory. */
     public static Map<String, String> read(Path file) throws IOException {
         StartOptions options = new StartOptions();
         String text = Files.exists(file) ? RawText.read(file).stripTrailing() : "";

@@ -2,11 +2,14 @@ package io.quorate.agent.postgres.datadir;
 
 import java.util.Optional;
 
-/** Whether the other nodes get into this node's server by TLS, for them to know. Thread-safe. */
+/**
+ * Holds whether this node's server accepts TLS connections from the other nodes, so that it can be reported to them.
+ * This class is thread-safe.
+ */
 public final class TakenTls {
     private volatile Optional<Boolean> isSo = Optional.empty();
 
-    /** Empty while it is not known. */
+    /** Returns whether the server accepts TLS connections, or empty if that is not known yet. */
     public Optional<Boolean> isSo() {
         return isSo;
     }

@@ -7,27 +7,36 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Says durably that an initdb or a rewind is under way, or that a clone takes its place: while its marker exists, the data directory is never
- * started. It lies outside the data directory, which these operations replace.
+ * Manages a durable marker that shows that an initdb, a rewind or the installation of a clone is in progress. While the
+ * marker exists, no server is started on the data directory. The marker is stored outside the data directory, because
+ * these operations replace it.
  */
 public final class UnfinishedRejoin {
-    /** The moments between two steps of an initdb, a clone or a rewind at which an agent may be lost, in their order. */
+    /**
+     * The points between the steps of an initdb, a clone or a rewind at which the agent may crash, in execution order.
+     */
     public enum Boundary {
-        /** What would be discarded has been kept aside, and a clone is whole; the data directory has not been changed. */
+        /**
+         * Data that would be discarded has been retained, and a clone is complete. The data directory has not been
+         * changed yet.
+         */
         BEFORE_MARKER,
         MARKER_SET,
-        /** initdb or pg_rewind has ended. */
+        /** initdb or pg_rewind has exited. */
         PROGRAM_ENDED,
         FENCE_RESTORED,
-        /** The old data directory is out of the way, and no other is in its place. */
+        /** The old data directory has been moved away, and the new one has not been moved into its path yet. */
         MOVED_ASIDE,
         MOVED_INTO_PLACE,
-        /** A rewound directory has replayed what makes it of one piece; its server runs. */
+        /** The rewound data directory has replayed enough WAL to be consistent, and its server is running. */
         CONSISTENT,
         INCARNATION_WRITTEN
     }
 
-    /** Is told each boundary that an operation has reached; tests let the agent end there. Called on the thread of the operation. */
+    /**
+     * Receives each boundary that an operation reaches, on the thread of the operation. Tests use it to crash the agent
+     * at that point.
+     */
     @FunctionalInterface
     public interface Hook {
         Hook NONE = boundary -> {};
@@ -47,7 +56,7 @@ public final class UnfinishedRejoin {
         this.resumeState = readResumeState(marker);
     }
 
-    /** An unreadable marker has no state, so the data directory is cloned. */
+    /** Reads the resume state from the marker. An unreadable marker has no state, so the data directory is cloned. */
     private static Optional<String> readResumeState(Path marker) {
         try {
             return Files.readString(marker).lines().skip(1).findFirst();
@@ -61,7 +70,7 @@ public final class UnfinishedRejoin {
         return resumeState;
     }
 
-    /** The operation that has not ended; empty when none. */
+    /** Returns the name of the unfinished operation, or empty if there is none. */
     public Optional<String> operation() throws IOException {
         return Files.exists(marker)
                 ? Optional.of(Files.readString(marker).lines().findFirst().orElse(""))
@@ -72,7 +81,7 @@ public final class UnfinishedRejoin {
         return Files.exists(marker);
     }
 
-    /** Before the first change. */
+    /** Sets the marker. Must be called before the first change to the data directory. */
     public void begin(String operation) throws IOException, InterruptedException {
         begin(operation, Optional.empty());
     }
@@ -83,7 +92,10 @@ public final class UnfinishedRejoin {
         reached(Boundary.MARKER_SET);
     }
 
-    /** Replaces the content of the marker, atomically and durably. After a failure it is unknown what the file holds, so nothing is resumed. */
+    /**
+     * Replaces the content of the marker, atomically and durably. After a failure the content of the file is unknown,
+     * so nothing is resumed.
+     */
     public void record(String operation, Optional<String> state) throws IOException {
         try {
             writer.write(
@@ -99,7 +111,7 @@ public final class UnfinishedRejoin {
         hook.reached(boundary);
     }
 
-    /** After the last change. */
+    /** Removes the marker. Must be called after the last change to the data directory. */
     public void end() throws IOException {
         resumeState = Optional.empty();
         writer.delete(marker);

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks whether the application's role could connect to its database and write there. The agent's own sessions cannot show that: they belong
- * to a superuser and override the settings. An application role or database that was dropped is not checked, and one that is unused may be
- * locked. Not thread-safe.
+ * Checks whether the application role could connect to its database and write to it. The agent's own sessions cannot
+ * show that, because they belong to a superuser and override the settings. An application role or database that was
+ * dropped is not checked, and one that is unused may be locked. This class is not thread-safe.
  */
 final class AccessCheck {
     private static final String CLIENTS =
@@ -38,8 +38,9 @@ final class AccessCheck {
             + " ORDER BY setrole <> 0 DESC, setdatabase <> 0 DESC LIMIT 1) s ON true";
 
     /**
-     * Every cluster gets the application's role and database, also an adopted one whose applications have their own. Returns whether the role is
-     * unused, and whether the database is. Without another role or database they count as used even while they are empty.
+     * Queries whether the application role is unused, and whether the application database is. Every cluster gets both,
+     * even an adopted cluster whose applications have their own. If there is no other role or database, they count as
+     * used even while they are empty.
      */
     private static final String UNUSED = "SELECT (o.has_database OR o.has_role) AND r.rolsuper IS NOT TRUE"
             + " AND NOT EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid)"
@@ -58,13 +59,18 @@ final class AccessCheck {
             + " concat(pg_conf_load_time(), (SELECT sum(hashtext(setconfig::text)) FROM pg_db_role_setting"
             + " WHERE setrole = 0))";
 
-    /** With a syntax error in a file no line is applied, and the server keeps its values. */
+    /**
+     * Queries the file that enables default_transaction_read_only. With a syntax error in a file no line is applied,
+     * and the server keeps its values.
+     */
     private static final String READ_ONLY_IN_FILE = "SELECT bool_or(applied), "
             + TextOfFile.bytes("max(CASE WHEN applied AND lower(name) = 'default_transaction_read_only'"
                     + " THEN CASE WHEN setting::boolean THEN sourcefile END END)")
             + " FROM pg_file_settings";
 
-    /** An invalid file is not in force. It is reported separately. */
+    /**
+     * Queries whether pg_hba.conf rejects all clients. An invalid file is not in effect, and is reported separately.
+     */
     private static final String REJECTS_ALL = "WITH rules AS (SELECT * FROM pg_hba_file_rules() WITH ORDINALITY)"
             + " SELECT current_setting('quorate.admits_clients', true) IS NOT DISTINCT FROM 'on'"
             + " AND NOT EXISTS (SELECT FROM rules r WHERE type IS NULL"
@@ -96,8 +102,7 @@ final class AccessCheck {
         usesReservedConnections = server.number(0) > server.number(1) - server.number(2);
         if (server.number(0) >= server.number(1) - server.number(2)) {
             issues.add(
-                    HealthCondition.CONNECTIONS_EXHAUSTED.issue(server.number(0) + " are open, and max_connections is "
-                            + server.number(1) + ", of which " + server.number(2) + " are reserved"));
+                    HealthCondition.CONNECTIONS_EXHAUSTED.issue(server.number(0) + " connections are open, and max_connections is " + server.number(1) + ", of which " + server.number(2) + " are reserved"));
         }
         readConfiguration(session, server.text(3));
         if (nextLogin.filter(Deadline::hasPassed).isPresent()) {

@@ -3,12 +3,12 @@ package io.quorate.agent.postgres.health;
 import java.time.Duration;
 
 /**
- * Describes what the operating system shows of a server's processes and disks.
+ * Describes the activity of a server's processes and disks, as the operating system reports it.
  *
  * @param postmaster whether the postmaster can run at all
- * @param processes what the postmaster and its children do
- * @param isWalDiskWriting the device that holds {@code pg_wal} completes writes
- * @param isDataDiskWriting the device that holds the data directory completes writes
+ * @param processes what the postmaster and its children are doing
+ * @param isWalDiskWriting true if the device that holds {@code pg_wal} completes writes
+ * @param isDataDiskWriting true if the device that holds the data directory completes writes
  */
 record Activity(State postmaster, Processes processes, boolean isWalDiskWriting, boolean isDataDiskWriting) {
 
@@ -16,7 +16,7 @@ record Activity(State postmaster, Processes processes, boolean isWalDiskWriting,
     enum State {
         ALIVE,
         STOPPED,
-        /** It has exited, or {@code /proc} cannot be read. Neither is evidence of progress. */
+        /** The process has exited, or {@code /proc} cannot be read. Neither is evidence of progress. */
         NOT_FOUND
     }
 

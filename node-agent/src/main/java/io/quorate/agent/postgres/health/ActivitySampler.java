@@ -25,7 +25,10 @@ final class ActivitySampler implements LongFunction<Activity> {
         this.dataDisk = DiskWrites.of(files.data());
     }
 
-    /** Uses the writes of the server's background processes in place of the statistics of a device that has none. */
+    /**
+     * Samples the activity at the given time. For a device without statistics, the writes of the server's background
+     * processes are used instead.
+     */
     @Override
     public Activity apply(long now) {
         Processes seen = processes.sample(now);

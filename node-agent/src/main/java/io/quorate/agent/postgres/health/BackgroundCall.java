@@ -12,7 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** Runs a request to the server on another thread, so that the caller can stop waiting without losing the session or the answer. */
+/**
+ * Runs a request to the server on another thread, so that the caller can stop waiting without losing the session or the
+ * response.
+ */
 final class BackgroundCall<T> {
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private final long startedAt = System.nanoTime();
@@ -31,7 +34,7 @@ final class BackgroundCall<T> {
         });
     }
 
-    /** Returns the result, or nothing if the request is still running at the deadline. */
+    /** Returns the result, or empty if the request is still running at the deadline. */
     Optional<T> await(Deadline deadline) throws SQLException, InterruptedException {
         try {
             return Optional.of(result.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS));

@@ -13,12 +13,18 @@ import java.util.Optional;
 final class CertificateCheck {
     private static final Duration NOTICE = Duration.ofDays(14);
 
-    /** Short-lived certificates are usually renewed when a third of their lifetime is left. */
+    /**
+     * The warning is given only in the last fifth of a certificate's lifetime, because short-lived certificates are
+     * usually renewed when a third is left.
+     */
     private static final int NOTICE_FRACTION = 5;
 
     private CertificateCheck() {}
 
-    /** Returns nothing for a file that cannot be read: the reconciliation of the TLS settings reports that. */
+    /**
+     * Returns an issue if the certificate is invalid or expires soon. An unreadable file is ignored, because the
+     * reconciliation of the TLS settings reports it.
+     */
     static Optional<HealthIssue> run(Path file, Instant now) {
         return ServerCertificate.read(file).flatMap(certificate -> check(file, certificate, now));
     }

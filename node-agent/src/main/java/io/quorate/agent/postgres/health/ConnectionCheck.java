@@ -20,7 +20,7 @@ final class ConnectionCheck {
     private static final Duration SESSION_LIFETIME = Duration.ofSeconds(30);
     private static final Duration BETWEEN_PROBES = Duration.ofSeconds(2);
 
-    /** How long a server counts as overloaded after a late answer, and how often it is probed meanwhile. */
+    /** How long a server counts as overloaded after a late response, and how often it is probed during that time. */
     private static final Duration OVERLOAD_INTERVAL = Duration.ofSeconds(30);
 
     private final ServerSessions sessions;
@@ -61,7 +61,7 @@ final class ConnectionCheck {
             }
             return result.orElse(Optional.empty());
         } catch (RefusedByServer alive) {
-            // A refusal is an answer. ServerSessions has reported it.
+            // A rejection shows that the postmaster is alive. ServerSessions has already reported it.
             finished();
             return Optional.empty();
         } catch (SQLException e) {
@@ -109,7 +109,7 @@ final class ConnectionCheck {
         lastCheck = System.nanoTime();
     }
 
-    /** Returns how long the current check has been waiting; nothing unless it is late. */
+    /** Returns how long the current check has been waiting, or empty if it is not late. */
     Optional<Duration> delay() {
         return waitingSince.stream()
                 .mapToObj(since -> Duration.ofNanos(System.nanoTime() - since))

@@ -12,10 +12,16 @@ import java.util.OptionalLong;
  * does anything, and only the device shows that the queue moves (Linux, Documentation/block/stat.rst). Not thread-safe.
  */
 final class DiskWrites {
-    /** A saturated device is faster than this, and the logs that others write to the same device are slower. */
+    /**
+     * The write rate that counts as busy. A saturated device is faster than this, and logs that other programs write to
+     * the same device are slower.
+     */
     private static final long MIN_BYTES_PER_SECOND = 512 << 10;
 
-    /** A saturated device writes continuously. A single burst of writes by another program does not count. */
+    /**
+     * The number of consecutive busy intervals required. A saturated device writes continuously, whereas a single burst
+     * by another program does not count.
+     */
     private static final int INTERVALS = 2;
 
     private static final Duration MIN_INTERVAL = Duration.ofMillis(400);
@@ -32,11 +38,14 @@ final class DiskWrites {
         this.statistics = statistics;
     }
 
-    /** Returns nothing if the directory is not directly on a block device, as with NFS, ZFS and Btrfs. */
+    /**
+     * Returns a sampler for the directory's device, or empty if the directory is not directly on a block device, as
+     * with NFS, ZFS and Btrfs.
+     */
     static Optional<DiskWrites> of(Path directory) {
         try {
             long device = (Long) Files.getAttribute(directory, "unix:dev");
-            // The encoding of makedev(3).
+            // Decode the device number as makedev(3) encodes it.
             long major = ((device >>> 8) & 0xfff) | ((device >>> 32) & 0xfffff000L);
             long minor = (device & 0xff) | ((device >>> 12) & 0xffffff00L);
             return Optional.of(Path.of("/sys/dev/block", major + ":" + minor, "stat"))
@@ -63,7 +72,7 @@ final class DiskWrites {
         return busyIntervals >= INTERVALS;
     }
 
-    /** Returns nothing if the device has disappeared. */
+    /** Returns the number of sectors written, or empty if the device has disappeared. */
     private OptionalLong read() {
         try {
             return OptionalLong.of(

@@ -18,13 +18,15 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Runs all checks on one run of the server. It keeps a session of its own, so that the health query, on which the lease depends, never waits
- * for it. Not thread-safe.
+ * Runs all health checks for one run of the server. It keeps its own session, so that the health query, on which the
+ * lease depends, never waits for these checks. This class is not thread-safe.
  */
 public final class HealthProbe implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
-    /** Applies to the checks that write a file, parse the certificate, or list a directory of up to 82,000 files. */
+    /**
+     * The interval of the checks that write a file, parse the certificate, or list a directory of up to 82,000 files.
+     */
     private static final Duration FILE_INTERVAL = Duration.ofSeconds(10);
 
     private static final String SERVER = "SELECT pg_is_in_recovery(), current_setting('ssl') = 'on', "
@@ -48,12 +50,12 @@ public final class HealthProbe implements AutoCloseable {
         this.nextFileCheck = nanoTime.getAsLong();
     }
 
-    /** Returns the server's volumes that are low on space. It needs no running server. */
+    /** Returns an issue for each of the server's volumes that is low on disk space. The server need not be running. */
     public static List<HealthIssue> lowSpace(ServerContext on) throws IOException {
         return new VolumeCheck(on).lowSpace();
     }
 
-    /** Returns whether the next run needs no new backend. */
+    /** Returns true if a session is open, so that the next run needs no new backend. */
     public boolean hasSession() {
         return kept.isPresent();
     }
@@ -69,7 +71,8 @@ public final class HealthProbe implements AutoCloseable {
         try {
             Row server = new Row(session.row(SERVER));
             HealthReport report = check(session, server);
-            // A session that uses one of max_wal_senders could lock out a standby, and a reserved one the operator.
+            // Do not keep a session that uses a max_wal_senders slot, which could lock out a standby, or a reserved
+            // connection, which could lock out the operator.
             boolean mayBeKept = session.mayBeKept() && server.isTrue(3) && !access.usesReservedConnections();
             kept = mayBeKept ? Optional.of(session) : Optional.empty();
             return report;
@@ -84,7 +87,10 @@ public final class HealthProbe implements AutoCloseable {
         return HealthQuery.prepare(on.sessions().openNew(Deadline.in(LIMIT)), LIMIT);
     }
 
-    /** A refusal that concerns only the agent's role or database says nothing about clients. */
+    /**
+     * Converts a rejected login into a report. A rejection that concerns only the agent's role or database says nothing
+     * about clients, and is rethrown.
+     */
     private static HealthReport refused(RefusedByServer refusal) throws RefusedByServer {
         if (!refusal.isForRoom() && !refusal.isForSession()) {
             throw refusal;
@@ -98,7 +104,7 @@ public final class HealthProbe implements AutoCloseable {
         boolean isInRecovery = server.isTrue(0);
         List<HealthIssue> issues = new ArrayList<>(access.run(session, Deadline.in(LIMIT)));
         replication.run(session, isInRecovery).ifPresent(issues::add);
-        // A failed write is repeated at once, because one that lasts for 5 s causes a switchover.
+        // A failed write is retried immediately, because a failure that lasts for 5s causes a switchover.
         boolean hasFailedWrite =
                 fileIssues.stream().anyMatch(issue -> issue.condition() == HealthCondition.VOLUME_FULL);
         if (hasFailedWrite || nanoTime.getAsLong() - nextFileCheck >= 0) {

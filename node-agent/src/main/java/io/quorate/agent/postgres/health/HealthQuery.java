@@ -14,7 +14,10 @@ import java.util.Optional;
 
 /** Queries the state of the server once. It owns the monitoring session while it runs, and closes the session if it fails. */
 final class HealthQuery {
-    /** A backend that waits for a locked system catalog makes no progress. A new connection then shows whether logins wait as well. */
+    /**
+     * Limits lock waits, because a backend that waits for a locked system catalog makes no progress. A new connection
+     * then shows whether logins are blocked as well.
+     */
     private static final String LOCK_TIMEOUT = "SET lock_timeout = '500ms'";
 
     private final ServerSessions sessions;
@@ -29,10 +32,14 @@ final class HealthQuery {
         this.connectLimit = connectLimit;
     }
 
-    /** @param session empty if the session could not be kept */
+    /**
+     * The result of one health query.
+     *
+     * @param session the monitoring session, or empty if it could not be kept open
+     */
     record Result(SessionLook look, Optional<WalPosition> position, Optional<ServerSession> session) {}
 
-    /** Replaces the time limits that a session was opened with by those of a monitoring session. */
+    /** Replaces the timeouts that a session was opened with by those of a monitoring session. */
     static ServerSession prepare(ServerSession session, Duration statementLimit) throws SQLException {
         if (session.mayBeKept()) {
             try {
@@ -46,7 +53,12 @@ final class HealthQuery {
         return session;
     }
 
-    /** @param recentRefusal is repeated without a login, because each refused login leaves lines in the server log */
+    /**
+     * Runs the query in the given session, or in a new one.
+     *
+     * @param recentRefusal a recent rejection, which is rethrown without a login because each rejected login adds lines
+     *     to the server log
+     */
     Result run(Optional<ServerSession> kept, Optional<RefusedByServer> recentRefusal) throws SQLException {
         ServerSession session = kept.isPresent() ? kept.get() : open(recentRefusal);
         if (!session.mayBeKept()) {
@@ -108,7 +120,10 @@ final class HealthQuery {
         return refusal;
     }
 
-    /** Returns whether the backend that has to answer was stopped by a signal. Waiting for it is pointless, however busy the server is. */
+    /**
+     * Returns true if the backend that must respond was stopped by a signal. Waiting for it is pointless, however busy
+     * the server is.
+     */
     boolean isBackendStopped() {
         return inUse.flatMap(ServerSession::backendPid)
                 .filter(pid -> ActivitySampler.stateOf(pid) == State.STOPPED)

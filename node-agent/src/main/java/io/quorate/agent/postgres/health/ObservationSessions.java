@@ -21,19 +21,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the monitoring session and runs the health query in it. A query that is late continues in the background, and a later call collects its
- * answer: an overloaded server needs much longer to start a new backend than to answer in an existing one. Thread-safe.
+ * Keeps the monitoring session and runs the health query in it. A late query continues in the background, and a later
+ * call collects its response, because an overloaded server needs much longer to start a new backend than to respond in
+ * an existing one. This class is thread-safe.
  */
 public final class ObservationSessions {
     private static final Logger LOG = LoggerFactory.getLogger(ObservationSessions.class);
 
-    /** An answer that takes longer than this is late. */
+    /** The time after which a response counts as late. */
     static final Duration LATE = Duration.ofMillis(700);
 
     /** The limit for a first connection attempt. It is short because only a failed attempt shows that logins wait for a lock. */
     static final Duration FIRST_ATTEMPT = Duration.ofMillis(900);
 
-    /** A first connection attempt has ended by itself after this time. */
+    /** The time after which a late request may be abandoned. A first connection attempt has timed out by then. */
     private static final Duration ABANDON_AFTER = Duration.ofSeconds(2);
 
     private static final Duration BETWEEN_REFUSALS = Duration.ofSeconds(2);
@@ -55,7 +56,10 @@ public final class ObservationSessions {
     private boolean hasTimedOut;
     private boolean hasSessionHung;
 
-    /** Long connection attempts would pile up on a server that shows no progress. */
+    /**
+     * Until this deadline, only short connection attempts are made. Long attempts would pile up on a server that shows
+     * no progress.
+     */
     private Deadline endOfImpatience = Deadline.in(Duration.ZERO);
 
     private Optional<RefusedByServer> refusal = Optional.empty();
@@ -67,16 +71,20 @@ public final class ObservationSessions {
         this.connections = new ConnectionCheck(sessions, threads, longestWait);
     }
 
-    /** @param generation the value that was passed to the call that sent the query */
+    /**
+     * The response to a health query.
+     *
+     * @param generation the value that was passed to the call that sent the query
+     */
     public record Answer(SessionLook look, Optional<WalPosition> position, long generation) {}
 
     private record Pending(
             HealthQuery query, BackgroundCall<HealthQuery.Result> call, long generation, boolean isNewSession) {}
 
     /**
-     * Sends the health query unless one is outstanding, and waits for the answer.
+     * Sends the health query unless one is outstanding, and waits for the response.
      *
-     * @return nothing if the answer is late
+     * @return empty if the response is late
      * @throws RefusedByServer if there is no session and the server refuses a new one
      * @throws SQLException if the query fails, or if other clients cannot connect
      */
@@ -107,7 +115,10 @@ public final class ObservationSessions {
         return Optional.of(new Answer(result.get().look(), result.get().position(), sent.generation()));
     }
 
-    /** A query that has failed since the previous call says nothing about the present. A refusal is kept, because it may have taken long to get. */
+    /**
+     * Discards a query that has failed since the previous call, because it says nothing about the current state. A
+     * rejection is kept, because it may have taken a long time to obtain.
+     */
     private void discardEarlierFailure() throws RefusedByServer, InterruptedException {
         if (pending.filter(sent -> sent.call().hasFailed()).isPresent()) {
             try {
@@ -155,7 +166,10 @@ public final class ObservationSessions {
         }
     }
 
-    /** Recognizes also the login timeout of the JDBC driver, which has no SQLSTATE of its own. */
+    /**
+     * Returns true if the failure is a timeout. This includes the login timeout of the JDBC driver, which has no
+     * SQLSTATE of its own.
+     */
     static boolean isTimeout(SQLException failure, BackgroundCall<?> call) {
         boolean isConnectionFailure =
                 failure.getSQLState() == null || failure.getSQLState().startsWith("08");
@@ -177,12 +191,12 @@ public final class ObservationSessions {
         }
     }
 
-    /** Returns how long the postmaster has kept a new connection waiting; nothing unless the connection is late. */
+    /** Returns how long the postmaster has kept a new connection waiting, or empty if the connection is not late. */
     public synchronized Optional<Duration> connectionDelay() {
         return connections.delay();
     }
 
-    /** Returns whether an established session has failed to answer, and none has answered since. */
+    /** Returns true if an established session has failed to respond, and no session has responded since. */
     public synchronized boolean hasSessionHung() {
         return hasSessionHung;
     }
@@ -210,7 +224,8 @@ public final class ObservationSessions {
 
     private void abandonQuery() {
         pending.ifPresent(sent -> {
-            // A stopped postmaster explains the delay, and that explanation ends when it continues.
+            // A stopped postmaster explains the delay, so the session does not count as hung once the postmaster
+            // resumes.
             hasSessionHung |= sent.query().abort() && ActivitySampler.stateOf(postmaster) == State.ALIVE;
             sent.call().abandon(result -> result.session().ifPresent(ServerSession::close));
         });

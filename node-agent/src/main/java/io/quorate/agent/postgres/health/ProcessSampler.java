@@ -33,12 +33,12 @@ final class ProcessSampler {
 
     private static final long TICK_NANOS = 10_000_000;
 
-    /** The agent's own queries use less CPU time and write less than this, so they never count as progress. */
+    /** The minimum CPU share and, below, write rate that count as progress. The agent's own queries stay below both. */
     private static final double MIN_CPU_SHARE = 0.1;
 
     private static final long MIN_BYTES_PER_SECOND = 128 << 10;
 
-    /** Positions in {@code stat}, counted from the state. */
+    /** The field positions in {@code /proc/PID/stat}, counted from the state field. */
     private static final int MAJOR_FAULTS = 9;
 
     private static final int USER_TICKS = 11;
@@ -165,7 +165,10 @@ final class ProcessSampler {
                         .strip());
     }
 
-    /** Returns nothing if the process has exited or the file is not available. Such a process contributes no evidence. */
+    /**
+     * Reads a file in {@code /proc/PID}. Returns empty if the process has exited or the file is not available; such a
+     * process contributes no evidence.
+     */
     static Optional<String> file(long pid, String name) {
         try (InputStream in = new FileInputStream("/proc/" + pid + "/" + name)) {
             return Optional.of(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1));
@@ -174,6 +177,10 @@ final class ProcessSampler {
         }
     }
 
-    /** @param work a sum of counters that changes whenever the process computes, reads, writes or swaps in a page */
+    /**
+     * One sample of one process.
+     *
+     * @param work a sum of counters that changes whenever the process computes, reads, writes or swaps in a page
+     */
     private record Sample(char state, long ticks, long written, long work, long wakeUps, long blockedSince) {}
 }

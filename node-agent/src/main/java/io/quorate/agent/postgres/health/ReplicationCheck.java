@@ -17,7 +17,10 @@ import java.util.function.LongSupplier;
  * show since when a process has been waiting, so successive samples are compared. Not thread-safe.
  */
 final class ReplicationCheck {
-    /** The agent needs about {@code wal_sender_timeout} to remove a lost standby from {@code synchronous_standby_names}. */
+    /**
+     * The commit wait that is reported as an issue. The agent needs about {@code wal_sender_timeout} to remove a lost
+     * standby from {@code synchronous_standby_names}.
+     */
     private static final Duration LONGEST_COMMIT = Duration.ofSeconds(8);
 
     private static final Duration LONGEST_STALL = Duration.ofSeconds(15);
@@ -25,7 +28,10 @@ final class ReplicationCheck {
     private static final String WAITING_COMMITS =
             "SELECT concat_ws(' ', pid, backend_xid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
 
-    /** Paused and delayed replay are intended, and have their own fields in the status. */
+    /**
+     * Queries the replay progress. Paused and delayed replay are excluded, because they are intentional and have their
+     * own fields in the status.
+     */
     private static final String REPLAY = "SELECT pg_last_wal_replay_lsn(),"
             + " pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn() AND NOT pg_is_wal_replay_paused()"
             + " AND s.wait_event IS DISTINCT FROM 'RecoveryApplyDelay', s.wait_event, r.pid"
@@ -60,8 +66,7 @@ final class ReplicationCheck {
                 .findFirst();
         boolean isOverdue = hasLasted(stalled.map(row -> row.text(0)).stream().toList(), LONGEST_STALL);
         return stalled.filter(row -> isOverdue)
-                .map(row -> HealthCondition.REPLAY_STALLED.issue("the standby has stayed at " + row.text(0)
-                        + " for more than " + LONGEST_STALL.toSeconds() + " s; " + cause(row)));
+                .map(row -> HealthCondition.REPLAY_STALLED.issue("WAL replay on the standby has not advanced beyond " + row.text(0) + " for more than " + LONGEST_STALL.toSeconds() + " s; " + cause(row)));
     }
 
     private static String cause(Row replay) {

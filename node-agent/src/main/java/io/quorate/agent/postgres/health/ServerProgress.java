@@ -10,14 +10,17 @@ import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether a server that is late is slow or hangs. It samples the server only when it is asked, so a server that answers in time costs
- * nothing. An instance belongs to one postmaster. Thread-safe.
+ * Decides whether a server that responds late is slow or hung. The server is sampled only on request, so a server that
+ * responds in time costs nothing. An instance belongs to one postmaster. This class is thread-safe.
  */
 public final class ServerProgress {
     /** How long a disk may complete no write, in addition to {@link ResponseTimeouts#grace}. */
     private static final Duration DISK_STALL = Duration.ofSeconds(4);
 
-    /** Sampling begins only after the server is late, so a stall is observed for less time than it has lasted. */
+    /**
+     * The shorter limit for a sampled disk stall. Sampling begins only after the server is late, so a stall is observed
+     * for less time than it has lasted.
+     */
     private static final Duration OBSERVED_DISK_STALL = Duration.ofSeconds(2);
 
     /** The statistics of a device include the writes of other programs, so they count only for this long after the server's own I/O last advanced. */
@@ -42,11 +45,11 @@ public final class ServerProgress {
     }
 
     /**
-     * Returns whether a server that has not answered a query or a connection attempt is merely slow. Busy backends count neither for a stopped
-     * postmaster nor for a disk that completes no writes.
+     * Returns true if a server that has not responded to a query or a connection attempt is merely slow. Busy backends
+     * do not count as progress if the postmaster is stopped or a disk completes no writes.
      *
-     * @param waited how long the answer has been outstanding
-     * @param isWalWaiting the latest answer showed WAL that had not been flushed
+     * @param waited how long the response has been outstanding
+     * @param isWalWaiting true if the latest response showed WAL that had not been flushed
      */
     public synchronized boolean excusesLateAnswer(Duration waited, boolean isWalWaiting) {
         long now = nanoTime.getAsLong();
@@ -62,7 +65,7 @@ public final class ServerProgress {
         if (isDiskHung || activity.postmaster() == State.NOT_FOUND || isOverdue(waited)) {
             return false;
         }
-        // A stopped process may hold the lock that the answer waits for. Only a real shortage of processors is a better
+        // A stopped process may hold the lock that the query waits for. Only a real shortage of CPU is a better
         // explanation.
         boolean isComputing = processes.isAnyStopped() ? processes.isStarved() : processes.isComputing();
         if (activity.postmaster() == State.ALIVE

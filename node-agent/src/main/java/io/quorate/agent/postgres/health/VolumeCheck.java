@@ -16,10 +16,16 @@ import java.util.Set;
 
 /** Checks the volumes of the data directory, the WAL and the tablespaces. Blocks while a disk hangs. */
 final class VolumeCheck {
-    /** One WAL segment of the default size. With less, a write can fail at any moment. */
+    /**
+     * The free space below which a volume counts as full: one WAL segment of the default size. With less, a write can
+     * fail at any moment.
+     */
     private static final long FULL = 16L << 20;
 
-    /** pg_basebackup, pg_rewind, pg_checksums and pgBackRest skip names with this prefix. */
+    /**
+     * The name of the test file. pg_basebackup, pg_rewind, pg_checksums and pgBackRest skip names that start with
+     * {@code pgsql_tmp}.
+     */
     private static final String PROBE_FILE = "pgsql_tmp.quorate";
 
     private final ServerContext on;
@@ -28,7 +34,10 @@ final class VolumeCheck {
         this.on = on;
     }
 
-    /** Needs no running server. Skips the volumes of the Raft and state directories, which the agent monitors itself. */
+    /**
+     * Returns an issue for each volume that is low on space. The server need not be running. The volumes of the Raft
+     * and state directories are skipped, because the agent monitors them separately.
+     */
     List<HealthIssue> lowSpace() throws IOException {
         Set<Long> seen = new HashSet<>();
         seen.add(Volume.device(on.settings().reserved().directory()));
@@ -51,7 +60,10 @@ final class VolumeCheck {
                 .toList();
     }
 
-    /** Writes a small file, because free space shows neither a quota, nor exhausted inodes, nor a read-only file system. */
+    /**
+     * Returns an issue for each volume on which a small test file cannot be written. Free space alone does not reveal a
+     * quota, exhausted inodes or a read-only file system.
+     */
     List<HealthIssue> unwritable() throws IOException {
         List<HealthIssue> issues = new ArrayList<>();
         for (Volume volume : volumes(new HashSet<>())) {
@@ -63,7 +75,7 @@ final class VolumeCheck {
     }
 
     private Optional<String> tryWrite(Volume volume) {
-        // Other programs expect only WAL in pg_wal. A failed WAL write ends the server anyway.
+        // Other programs expect only WAL in pg_wal. A failed WAL write crashes the server anyway.
         if (volume.directory().equals(on.files().wal())) {
             return Optional.empty();
         }

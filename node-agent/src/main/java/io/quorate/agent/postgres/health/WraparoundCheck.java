@@ -28,12 +28,15 @@ final class WraparoundCheck {
     private static final long EARLIEST_WARNING = 500_000_000;
     private static final long LATEST_WARNING = 1_800_000_000;
 
-    /** The transactions that autovacuum is given to finish after it was forced to start. */
+    /** The number of transactions that a forced autovacuum is given to finish. */
     private static final long AUTOVACUUM_ALLOWANCE = 200_000_000;
 
     private static final long MEMBERS = 1L << 32;
 
-    /** A segment has 32 pages, and a page has groups of 4 members in 20 bytes. */
+    /**
+     * Queries the ages and limits. The last column is the number of multixact members per segment: a segment has 32
+     * pages, and a page has groups of 4 members in 20 bytes.
+     */
     private static final String AGES = "SELECT current_setting('server_version_num'),"
             + " current_setting('autovacuum_freeze_max_age'), current_setting('autovacuum_multixact_freeze_max_age'),"
             + " x.age, " + TextOfFile.bytes("x.datname::text") + ", m.age, " + TextOfFile.bytes("m.datname::text")
@@ -44,7 +47,10 @@ final class WraparoundCheck {
             + " (SELECT datname, mxid_age(datminmxid) AS age FROM pg_database"
             + " WHERE datconnlimit <> -2 ORDER BY 2 DESC, 1 LIMIT 1) m";
 
-    /** Every running statement holds back the horizon a little. Only sessions that have done so for long are listed. */
+    /**
+     * Queries what holds back the VACUUM horizon. Every running statement does so briefly, so only sessions that have
+     * done so for a long time are listed.
+     */
     private static final String HOLDERS = "SELECT " + TextOfFile.bytes("what") + ", age FROM ("
             + "SELECT format('prepared transaction %L in database \"%s\"', gid, database) AS what,"
             + " age(transaction) AS age FROM pg_prepared_xacts"
@@ -81,7 +87,10 @@ final class WraparoundCheck {
         return new HealthReport(true, issues, Optional.of(check.ages.number(3)), Optional.of(check.ages.number(5)));
     }
 
-    /** The server recomputes its limit only in VACUUM, so it can differ from the catalog. Near the limit the server is asked. */
+    /**
+     * Checks the transaction ID age. The server recomputes its limit only during VACUUM, so the limit can differ from
+     * the catalog. Near the limit, a transaction ID is requested as a test.
+     */
     private Optional<HealthIssue> transactionIds(boolean isInRecovery) throws SQLException {
         long age = ages.number(3);
         long limit = WRAPAROUND - (ages.number(0) < VERSION_14 ? XID_STOP_MARGIN_13 : STOP_MARGIN);
@@ -108,7 +117,10 @@ final class WraparoundCheck {
                         + ", and shared row locks stop at " + limit);
     }
 
-    /** PostgreSQL forces autovacuum when half of the members are in use, and stops within two segments of the end. */
+    /**
+     * Checks the multixact member space. PostgreSQL forces autovacuum when half of the members are in use, and stops
+     * within two segments of the end.
+     */
     private Optional<HealthIssue> multixactMembers(long segments) throws SQLException {
         long perSegment = ages.number(8);
         long used = segments * perSegment;

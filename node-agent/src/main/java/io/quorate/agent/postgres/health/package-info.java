@@ -1,4 +1,7 @@
-/** Health queries that may be answered late, and the evidence that distinguishes a slow server from one that hangs. */
+/**
+ * Runs health queries whose responses may be late, and collects the evidence that distinguishes a slow server from a
+ * hung one.
+ */
 @NullMarked
 package io.quorate.agent.postgres.health;
 

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 
-/** Turns what an operation throws into its result. */
+/** Runs an operation and converts its exceptions into a failed result. */
 public final class Attempts {
     private Attempts() {}
 
@@ -30,7 +30,7 @@ public final class Attempts {
         } catch (OperationFailed e) {
             return ActionResult.failed(operation + ": " + e.getMessage());
         } catch (RefusedByServer e) {
-            return ActionResult.failed(operation + ": PostgreSQL refuses the agent: " + e.getMessage());
+            return ActionResult.failed(operation + ": PostgreSQL rejected the agent's connection: " + e.getMessage());
         } catch (IOException | SQLException e) {
             return ActionResult.failed(operation + ": " + e);
         } catch (InterruptedException e) {
@@ -39,7 +39,7 @@ public final class Attempts {
         }
     }
 
-    /** An operation with a value. */
+    /** An operation that returns a value. */
     @FunctionalInterface
     public interface Step<T> {
         T run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;

@@ -9,14 +9,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The WAL that a starting server cannot do without and does not have: behind the fence it has nobody to get it from, and would wait for ever.
- * Its startup process names the segment in its title for as long as it is neither in the archive nor here. One that replays
- * goes from segment to segment, and says that it recovers them. For one start.
+ * Detects a WAL segment that a starting server needs but does not have. Behind the fence the server has no upstream to
+ * fetch it from, and would wait forever. The title of the startup process names the segment while it is neither in the
+ * archive nor in pg_wal. During normal replay, the title shows "recovering" and a changing segment instead. An instance
+ * is used for one start.
  */
 final class AwaitedWal {
     private static final Pattern WAITS = Pattern.compile("\\bstartup +waiting for ([0-9A-F]{24})\\b");
 
-    /** PostgreSQL looks again after 5 s ({@code wal_retrieve_retry_interval}), unless it is told otherwise. */
+    /**
+     * How long the server may wait for one segment. By default PostgreSQL retries after 5s
+     * ({@code wal_retrieve_retry_interval}).
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(12);
 
     private static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
@@ -30,7 +34,7 @@ final class AwaitedWal {
         this.processes = processes;
     }
 
-    /** The segment, when it has been waited for long enough. */
+    /** Returns the segment that the server has been waiting for longer than the timeout, if any. */
     Optional<String> inVain() {
         if (nextLook.hasPassed()) {
             nextLook = Deadline.in(BETWEEN_LOOKS);

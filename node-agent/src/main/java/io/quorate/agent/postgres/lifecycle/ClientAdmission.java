@@ -15,17 +15,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Lets clients in, or keeps them out. The agent itself and the other nodes always get in. */
+/** Makes the server accept or reject client connections. The agent and the other nodes can always connect. */
 public final class ClientAdmission {
-    /** Since the last one has left: PostgreSQL ends a session within moments, or cannot interrupt what it is doing. */
+    /**
+     * How long to wait for another session to exit after the previous one did. PostgreSQL either terminates a session
+     * within moments, or cannot interrupt it at all.
+     */
     static final Duration LONGEST_GOODBYE = Duration.ofSeconds(2);
 
     private static final Duration POLL = Duration.ofMillis(5);
 
     /**
-     * Every session but the other nodes' and the agents' own, which are known by the role and by the name that they connect with; over
-     * the private socket also a person gets in who may become the server's user. From version 18 on logins in progress show as well, without
-     * role and name: the lines of pg_hba and {@link LoginsInProgress} deal with them.
+     * Terminates every session except those of the other nodes and the agents, which are identified by role and
+     * application name. An operator who can become the server's operating system user may also be connected over the
+     * private socket. Since PostgreSQL 18 the view also shows logins in progress, without role or name; pg_hba.conf and
+     * {@link LoginsInProgress} handle those.
      */
     private static final String TELL_CLIENTS = "SELECT pg_terminate_backend(pid), " + SessionText.COLUMNS
             + " FROM pg_stat_activity WHERE backend_type = 'client backend'"
@@ -49,13 +53,19 @@ public final class ClientAdmission {
         requireReadable(session, deadline);
     }
 
-    /** True when clients get in only after a reload, which the caller has to follow with {@link #requireReadable}. */
+    /**
+     * Writes the pg_hba.conf that accepts clients. Returns true if a reload is needed, after which the caller must call
+     * {@link #requireReadable}.
+     */
     boolean write(SessionLook look) throws IOException, OperationFailed {
         on.userFiles().makeMissing();
         return on.live().writeAdmission(true) || !look.admitsClients();
     }
 
-    /** Keeps clients out where the server cannot read the lines for them, and fails. */
+    /**
+     * Checks that the server can parse the pg_hba.conf rules for clients. If it cannot, clients are rejected again and
+     * the operation fails.
+     */
     void requireReadable(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         try {
@@ -68,16 +78,17 @@ public final class ClientAdmission {
     }
 
     /**
-     * New ones first, then those that are there, and again after those on their way in: two looks in a row must find none.
+     * Rejects new connections and terminates existing sessions, and does so again after logins in progress have
+     * finished. Two consecutive checks must find no session.
      *
-     * @return who was told to leave and stays, for people; empty when nobody is left
+     * @return descriptions of the sessions that did not terminate; empty if none is left
      */
     List<String> refuse(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        // Always: a session may have read the files later than the postmaster.
+        // Always reload, because a session may have read the files later than the postmaster did.
         on.live().writeAdmission(false);
         on.live().reload(session, deadline);
-        // Those who are in need not wait for a login that hangs.
+        // Terminate established sessions first, so that a hung login does not delay them.
         tellClients(session);
         List<String> logins = new LoginsInProgress(on).awaitOrEnd(session, deadline);
         return logins.isEmpty() ? end(session, deadline) : logins;

@@ -19,27 +19,30 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Brings what commits wait for into force, and proves that it is. Used by the operations' thread alone.
+ * Applies synchronous_standby_names and confirms that it is in effect. Only the operations thread uses this class.
  *
- * <p>Who acknowledges a commit is the walsender that hears from a standby, by the list that it has read itself, at a time of its own; and
- * whether anybody is waited for at all is a switch in shared memory that the checkpointer sets, at its own time too. So the proof has
- * three steps, all by the server's clock:
- *
+ * <p>A commit is acknowledged by the WAL sender that receives a standby's reply, according to the list that this WAL
+ * sender has read at a time of its own. Whether commits wait at all is a flag in shared memory, which the checkpointer
+ * also sets asynchronously. The confirmation therefore has three steps, all timed by the server's clock:
  * <ol>
- *   <li>A new connection shows the list. It is a child of the postmaster, so the postmaster has read it, and has told every process that
- *       it had started before to read it too.
- *   <li>Every walsender with the tag of an epoch that had started by then has ended. One that was just being started reads the list
- *       before it hears from its standby: it was told to before that moment.
- *   <li>If the list was empty, a checkpoint that was asked for after that has ended: the checkpointer reads before it begins one.
+ * <li>A new connection shows the list. Its backend is a child of the postmaster, so the postmaster has read the list
+ * and has signaled all older processes to read it too.
+ * <li>Every WAL sender with an epoch suffix that had started by then has exited. A WAL sender that was just starting
+ * reads the list before it processes a reply from its standby, because it was signaled before that moment.
+ * <li>If the list was empty before, a checkpoint requested after that has completed. The checkpointer reads the
+ * configuration before it begins a checkpoint.
  * </ol>
- *
- * Whatever an older list has let pass was in the WAL before. {@code pg_stat_replication.sync_state} proves nothing of this.
+ * Every commit that an older list has acknowledged is then already in the WAL. {@code pg_stat_replication.sync_state}
+ * shows none of this.
  */
 public final class CommitWaits {
     private static final Duration POLL = Duration.ofMillis(5);
     private static final Duration ONE_ANSWER = Duration.ofSeconds(5);
 
-    /** An overloaded server can need a minute to start a backend, and a login gets half of this limit. */
+    /**
+     * The timeout for a new connection. An overloaded server can need a minute to start a backend, and a login gets
+     * half of this limit.
+     */
     private static final Duration CONNECTION = Duration.ofMinutes(2);
 
     private static final String SHOWN = "SELECT current_setting('synchronous_standby_names'), current_setting('"
@@ -57,15 +60,17 @@ public final class CommitWaits {
     }
 
     /**
-     * On a primary of this epoch. Does nothing but read the position when this object has proven the same before.
+     * Applies the list on the primary of the given epoch. If this object has already confirmed the same list, it only
+     * reads the WAL position.
      *
-     * @return where the WAL ended after the proof: all that may have been acknowledged under an older list lies before it
+     * @return the end of the WAL after the confirmation; every commit that may have been acknowledged under an older
+     *     list precedes it
      */
     public Lsn apply(ServerSession session, Epoch epoch, SyncSet set, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Shown before = Shown.in(session);
         if (session.isTrue("SELECT pg_is_in_recovery()")) {
-            throw new OperationFailed("the server is in recovery: its commits wait for whom its promotion names");
+            throw new OperationFailed("the server is in recovery; its synchronous standbys are set when it is promoted");
         }
         if (!before.epoch().equals(epoch)) {
             throw new OperationFailed("the server is primary in epoch " + before.epoch() + ", not in epoch " + epoch);
@@ -78,10 +83,11 @@ public final class CommitWaits {
     }
 
     /**
-     * Before a promotion, with the server in recovery. It proves the same: nothing is committed before the promotion, and whoever may have
-     * read an older list has ended here, so that the first commit of the epoch already meets this one alone. The switch for waiting has
-     * been on since the server's start, which begins with a list that blocks; only after an attempt that wanted none, or a start from
-     * whatever files lay there, it takes the checkpoint (a restart point).
+     * Applies and confirms the list before a promotion, while the server is in recovery. Nothing is committed before
+     * the promotion, and every WAL sender that may have read an older list is terminated here, so the first commit of
+     * the epoch uses only this list. The flag that makes commits wait has been set since the server started, because
+     * every start uses a list that blocks commits. A checkpoint (here a restartpoint) is needed only after an attempt
+     * with an empty list, or after a start from files that this agent did not prepare.
      */
     void prepare(ServerSession session, Epoch epoch, SyncSet set, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -90,7 +96,7 @@ public final class CommitWaits {
         bringIntoForce(session, before, new Proof(before.serverStart(), epoch, SyncList.text(epoch, set)), deadline);
     }
 
-    /** After an attempt to promote that changed nothing: as it was. */
+    /** Restores the previous epoch and the blocking list after a promotion attempt that changed nothing. */
     void withdraw(ServerSession session, Epoch before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         proof = Optional.empty();
@@ -102,7 +108,7 @@ public final class CommitWaits {
     private void bringIntoForce(ServerSession session, Shown before, Proof wanted, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         proof = Optional.empty();
-        // What somebody set by ALTER SYSTEM would win.
+        // A value set with ALTER SYSTEM would take precedence.
         new ManagedFiles(on).cleanAutoConfig(on.files().data());
         boolean isWaitingOn = on.live().isWaitingOn() && !before.list().isEmpty();
         on.live().writeStandbys(wanted.list(), isWaitingOn);
@@ -116,7 +122,7 @@ public final class CommitWaits {
         proof = Optional.of(wanted);
     }
 
-    /** The server's time at which a new connection showed it. */
+    /** Waits until a new connection shows the wanted list, and returns the server's time at that moment. */
     private String awaitNewConnection(Proof wanted, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         Deadline limit = deadline.atMost(ONE_ANSWER);
@@ -124,35 +130,37 @@ public final class CommitWaits {
             try (ServerSession fresh = on.sessions().openNew(deadline.atMost(CONNECTION))) {
                 Shown shown = Shown.in(fresh);
                 if (!shown.serverStart().equals(wanted.serverStart())) {
-                    throw new OperationFailed("the server was started again meanwhile");
+                    throw new OperationFailed("the server was restarted while synchronous_standby_names was being changed");
                 }
                 if (shown.list().equals(wanted.list()) && shown.epoch().equals(wanted.epoch())) {
                     return shown.time();
                 }
                 if (limit.hasPassed()) {
-                    throw new OperationFailed("new connections go on to show the list '" + shown.list() + "' in epoch "
-                            + shown.epoch() + " instead of '" + wanted.list() + "' in epoch " + wanted.epoch());
+                    throw new OperationFailed("new connections still show synchronous_standby_names = '" + shown.list() + "' in epoch " + shown.epoch() + " instead of '" + wanted.list() + "' in epoch " + wanted.epoch());
                 }
             }
             Thread.sleep(POLL.toMillis());
         }
     }
 
-    /** Their standbys connect again, within wal_retrieve_retry_interval. */
+    /**
+     * Terminates the WAL senders that started before the given time. Their standbys reconnect within
+     * wal_retrieve_retry_interval.
+     */
     private static void endOlder(ServerSession session, String moment, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         while (!session.text(END_OLDER, moment).equals("0")) {
             if (deadline.hasPassed()) {
-                throw new OperationFailed("walsenders that may go by an older list do not end");
+                throw new OperationFailed("WAL senders that may still use an older synchronous_standby_names did not exit");
             }
             Thread.sleep(POLL.toMillis());
         }
     }
 
-    /** What has been proven, of which run of the server. */
+    /** The list and epoch that have been confirmed, and the start time of the server to which they apply. */
     private record Proof(String serverStart, Epoch epoch, String list) {}
 
-    /** What a session shows. */
+    /** The list, epoch and times that one session reports. */
     private record Shown(String list, Epoch epoch, String time, String serverStart) {
         static Shown in(ServerSession session) throws SQLException {
             List<Optional<String>> row = session.row(SHOWN);

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** What the control file tells of a server that cannot be asked. Used by one thread. */
+/** Reads and caches the control file of a server that cannot be queried. Only one thread may use an instance. */
 public final class ControlFileWatch {
     private static final Duration SETTLED = Duration.ofSeconds(1);
 
@@ -25,7 +25,10 @@ public final class ControlFileWatch {
         this.on = on;
     }
 
-    /** Of a server that was shut down as a primary. One that has crashed costs no program: others wait to hear of it. */
+    /**
+     * Returns the end of the WAL if the server was shut down cleanly as a primary. After a crash pg_controldata is not
+     * run, because other nodes are waiting for the crash to be reported.
+     */
     public Optional<WalPosition> endOfWal(Deadline deadline) throws InterruptedException {
         try {
             if (!DataDirectoryLook.mayBeShutDown(Files.readAllBytes(on.files().control()))) {
@@ -37,12 +40,16 @@ public final class ControlFileWatch {
         return read(deadline).filter(ControlData::isShutDownAsPrimary).map(ControlData::checkpoint);
     }
 
-    /** Asks pg_controldata only when the control file has changed; empty when it cannot be read. */
+    /**
+     * Returns the control data, or empty if it cannot be read. Runs pg_controldata only if the control file has
+     * changed.
+     */
     public Optional<ControlData> read(Deadline deadline) throws InterruptedException {
         try {
             FileTime changed = Files.getLastModifiedTime(on.files().control());
             if (!readAt.equals(Optional.of(changed))) {
-                // Two changes may have one time: what has just been written is read once more.
+                // Two changes may have the same modification time, so a file that was just written is read again next
+                // time.
                 boolean isSettled = changed.toInstant().plus(SETTLED).isBefore(Instant.now());
                 last = Optional.of(on.programs().controlData(on.files().data(), deadline));
                 readAt = Optional.of(changed).filter(time -> isSettled);

@@ -67,10 +67,11 @@ public final class CrossingRecord {
     }
 
     /**
-     * Checks a former primary that is about to be promoted again in the same epoch. Its standbys would switch to the new timeline without their
-     * agents, and they can hold such a record only if this server does.
+     * Checks a former primary that is about to be promoted again in the same epoch. Its standbys would switch to the
+     * new timeline without their agents, and they can hold such a record only if this server does.
      *
-     * @throws OperationFailed if the WAL ends in such a record, or if that cannot be determined
+     * @throws OperationFailed if the WAL ends in an incomplete record that crosses a segment boundary, or if that
+     *     cannot be determined
      */
     public static void requireNone(ServerContext on, BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {

@@ -3,15 +3,18 @@ package io.quorate.agent.postgres.lifecycle;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.util.List;
 
-/** The server ended at its start because of what stands in its data directory, not because of its surroundings. */
+/**
+ * Signals that the server exited during startup because of the contents of its data directory, and not because of its
+ * environment.
+ */
 public final class DataUnusable extends OperationFailed {
     private static final long serialVersionUID = 1L;
 
-    /** What PostgreSQL says when its recovery gives up, and when it does not trust its control file or finds it too short. */
+    /** The messages that PostgreSQL logs when recovery fails, or when its control file is invalid or too short. */
     private static final List<String> SIGNS =
             List.of("startup process failure", "in control file", "global/pg_control\": read");
 
-    /** Recovery gives up for these as well, and would with any other data. */
+    /** The environmental causes for which recovery also fails, and would fail with any other data. */
     private static final List<String> SURROUNDINGS = List.of(
             "terminated by signal 9",
             "required WAL directory",
@@ -24,20 +27,23 @@ public final class DataUnusable extends OperationFailed {
             "Cannot allocate memory",
             "out of memory",
             "insufficient parameter settings",
-            // The same in version 13.
+            // PostgreSQL 13's wording of the previous message.
             "is a lower setting than on the");
 
     private DataUnusable(String message) {
         super(message);
     }
 
-    /** Its recovery needs a segment that is gone. */
+    /** Returns the failure for a recovery that needs a missing WAL segment. */
     static DataUnusable lacking(String segment) {
-        return new DataUnusable("PostgreSQL needs the WAL segment " + segment
-                + " to make its data consistent, and it is neither in pg_wal nor anywhere else on this node");
+        return new DataUnusable("PostgreSQL needs WAL segment " + segment + " to reach a consistent state, but the segment is neither in pg_wal nor anywhere else on this node");
     }
 
-    /** @param logged what the server logged, in English; in another language it is blamed on nothing */
+    /**
+     * Returns a DataUnusable if the server log shows that the data is at fault, and a plain failure otherwise.
+     *
+     * @param logged the server log; only English messages are recognized
+     */
     static OperationFailed orNot(String message, String logged) {
         boolean isForData = SIGNS.stream().anyMatch(logged::contains)
                 && SURROUNDINGS.stream().noneMatch(logged::contains);

@@ -16,12 +16,15 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets one promotion through the standing fence, while the lease is safe. */
+/** Lowers the standing fence for a single promotion, while the lease is safe. */
 final class FencePassage {
     private static final Logger LOG = LoggerFactory.getLogger(FencePassage.class);
     private static final long POLL_MILLIS = 2;
 
-    /** A promotion that is asked for just when the receiver dies sleeps through a retry interval, unless a reload wakes it. */
+    /**
+     * The interval between reloads during a promotion. A promotion requested just as the WAL receiver exits sleeps
+     * through a retry interval unless a reload wakes it.
+     */
     private static final Duration NUDGE_INTERVAL = Duration.ofMillis(30);
 
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
@@ -32,31 +35,37 @@ final class FencePassage {
         this.on = on;
     }
 
-    /** A server that is asked to leave recovery. */
+    /** A server that is being promoted. */
     interface Leaving {
         void ask() throws SQLException, OperationFailed, InterruptedException;
 
         boolean isInRecovery() throws SQLException, OperationFailed;
 
-        /** Has it look around sooner than it would. */
+        /** Wakes the startup process, so that it notices the promotion request sooner. */
         void nudge() throws SQLException;
 
-        /** How far it is; empty when that cannot be asked. */
+        /** Returns the replayed LSN, or empty if it cannot be queried. */
         Optional<Lsn> replayed() throws SQLException;
 
-        /** When it has left it. */
+        /** Returns the server's state after it has left recovery. */
         SessionLook look() throws SQLException;
     }
 
-    /** At the deadline the guards end whom they know, also when the directory's name has gone. */
+    /**
+     * Fails unless the guards know the server's processes. At the lease deadline they kill the processes that they
+     * know, even if the data directory's path no longer exists.
+     */
     void requireGuarded() throws OperationFailed {
         if (on.processes().postmaster().isEmpty() || !on.processes().isKnownToGuards()) {
             throw new OperationFailed(
-                    "not promoted: the guards cannot be told which server to end; is the lease directory writable?");
+                    "not promoted: could not register the server's processes with the guards; check that the lease directory is writable");
         }
     }
 
-    /** Afterwards the fence stands again, whatever has come of it. A server that was asked and did not do as it was told is ended. */
+    /**
+     * Promotes the server. The fence is restored afterwards, whatever the outcome. If the promotion was requested but
+     * did not complete as specified, the server is killed.
+     */
     void run(
             Leaving server,
             Timeline timeline,
@@ -84,7 +93,10 @@ final class FencePassage {
         }
     }
 
-    /** A server that was asked to promote may do so at any later moment: it is ended, also if the fence cannot be restored. */
+    /**
+     * Cleans up after a failed promotion. A server that was asked to promote may do so at any later moment, so it is
+     * killed even if the fence cannot be restored.
+     */
     private void giveUp(boolean isCalled, List<Timeline> placeholders) throws IOException {
         try {
             on.fence().restore();
@@ -98,8 +110,8 @@ final class FencePassage {
     }
 
     /**
-     * The fence is raised as soon as the promotion has passed it. A server that still replays, as it does what was delayed, is not given up:
-     * ended, it would begin that anew.
+     * Waits for the end of recovery, and raises the fence as soon as the promotion has passed it. The wait continues
+     * while replay advances, for example through delayed WAL, because a killed server would have to replay it again.
      */
     private void awaitEndOfRecovery(Leaving server, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -111,7 +123,7 @@ final class FencePassage {
             if (end.hasPassed()) {
                 Optional<Lsn> now = server.replayed();
                 if (now.equals(replayed)) {
-                    throw new OperationFailed("the promotion has not ended within the deadline");
+                    throw new OperationFailed("the promotion did not finish before the deadline");
                 }
                 replayed = now;
                 end = Deadline.in(PromotableStandby.LONGEST_STANDSTILL);
@@ -131,16 +143,16 @@ final class FencePassage {
     private static void requireTimeline(SessionLook look, Timeline timeline) throws OperationFailed {
         Timeline taken = look.primaryPosition()
                 .map(WalPosition::timeline)
-                .orElseThrow(() -> new OperationFailed("the promoted server does not tell its timeline"));
+                .orElseThrow(() -> new OperationFailed("the promoted server did not report its timeline"));
         if (!taken.equals(timeline)) {
             throw new OperationFailed(
-                    "the promotion took timeline " + taken + " instead of " + timeline + ": the server is ended");
+                    "the promotion selected timeline " + taken + " instead of " + timeline + ", so the server is killed");
         }
     }
 
     void endServer() {
         if (!on.processes().endAll(END_LIMIT)) {
-            LOG.atError().addKeyValue("node", on.settings().node()).log("a server whose promotion failed does not end");
+            LOG.atError().addKeyValue("node", on.settings().node()).log("could not kill the server after its promotion failed");
         }
     }
 }

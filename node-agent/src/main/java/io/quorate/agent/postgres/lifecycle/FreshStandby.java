@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a standby's server again behind the fence, to be rid of sessions that do not end: PostgreSQL cannot interrupt a call into the system or
- * into another language, and a single process cannot be killed without all others. The standby keeps what it has received, because that is
- * flushed, and what it has promised, because that stands in a file.
+ * Restarts a standby behind the fence to remove sessions that do not terminate. PostgreSQL cannot interrupt a system
+ * call or a call into another language, and killing one backend brings down all others. The standby keeps its received
+ * WAL, which is flushed, and its promise, which is stored in a file.
  */
 final class FreshStandby {
     private static final Logger LOG = LoggerFactory.getLogger(FreshStandby.class);
@@ -31,24 +31,25 @@ final class FreshStandby {
     }
 
     /**
-     * @param staying the sessions, for people
-     * @param before how far its WAL went at least
-     * @return where its WAL ends
+     * Kills and restarts the standby.
+     *
+     * @param staying descriptions of the sessions that did not terminate
+     * @param before a position that the standby's WAL had reached
+     * @return the position at which its WAL ends after the restart
      */
     WalPosition make(List<String> staying, Optional<Lsn> before)
             throws IOException, OperationFailed, InterruptedException {
         LOG.atWarn()
                 .addKeyValue("node", on.settings().node())
                 .addKeyValue("sessions", staying)
-                .log("the standby's server is ended and started again: these sessions were told to end and do not");
+                .log("killing and restarting the standby, because these sessions did not terminate");
         if (!on.processes().endAll(END_LIMIT)) {
-            throw new OperationFailed("the server does not end, and neither do these sessions: " + staying);
+            throw new OperationFailed("could not kill the server after these sessions did not terminate: " + staying);
         }
         WalPosition now = new ServerStart(on).run(Deadline.in(REPLAY));
         if (before.filter(end -> end.isAfter(now.lsn())).isPresent()) {
             throw new OperationFailed(
-                    "the server had WAL up to " + before.get() + ", and after a new start has come to " + now.lsn()
-                            + " only: no election counts with this node until it has replayed the rest");
+                    "the server had WAL up to " + before.get() + ", but has reached only " + now.lsn() + " after the restart; this node does not count in an election until it has replayed the rest");
         }
         return now;
     }

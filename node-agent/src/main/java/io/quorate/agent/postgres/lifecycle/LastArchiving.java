@@ -17,17 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What PostgreSQL does after its data have been shut down: the archiver takes what is left, however long that takes, and standbys that do not
- * answer are waited for. What was not archived is tried again when this server is primary the next time.
+ * Limits the last phase of a shutdown, after the shutdown checkpoint. In that phase PostgreSQL waits indefinitely for
+ * the archiver to finish, and for standbys that do not respond. WAL that was not archived is retried the next time this
+ * server is primary.
  */
 final class LastArchiving {
     private static final Logger LOG = LoggerFactory.getLogger(LastArchiving.class);
     private static final Duration POLL = Duration.ofMillis(20);
 
-    /** Enough for the last segments, also where they are sent to another place. */
+    /** The time limit, which is enough to archive the last segments even to a remote location. */
     private static final Duration LONGEST = Duration.ofSeconds(5);
 
-    /** An archive_command that has run for so long will not end in the next moments. */
+    /** The running time after which an archive_command is considered hung. */
     private static final Duration HANGS = Duration.ofMinutes(1);
 
     private static final Duration TO_END = Duration.ofSeconds(1);
@@ -39,7 +40,10 @@ final class LastArchiving {
         this.on = on;
     }
 
-    /** Returns when the server is down or was told to stop immediately. Standbys that are still receiving WAL extend the wait. */
+    /**
+     * Waits until the server has exited or has been sent an immediate shutdown. Standbys that are still receiving WAL
+     * extend the wait.
+     */
     void await(BooleanSupplier mayExtend) throws OperationFailed, InterruptedException {
         Deadline fixed = Deadline.in(LONGEST);
         try (ServerWork senders = ServerWork.ofWalSenders(on)) {
@@ -61,7 +65,10 @@ final class LastArchiving {
         }
     }
 
-    /** A standby that still receives the end may be the one that is to take over. */
+    /**
+     * Returns true if a WAL sender is still running. The standby that is receiving the last WAL may be the one that
+     * takes over.
+     */
     private boolean isSending() {
         return on.processes().all().stream()
                 .anyMatch(pid -> SENDER.matcher(String.join(" ", ProcessStatus.argumentsOf(pid)))
@@ -81,13 +88,16 @@ final class LastArchiving {
                 .isPresent();
     }
 
-    /** PostgreSQL itself ends the command with its archiver; a mere end of its processes would leave that behind. */
+    /**
+     * Requests an immediate shutdown. PostgreSQL then terminates archive_command together with the archiver, whereas
+     * killing the server's processes would leave the command running.
+     */
     private void endNow(Optional<ProcessHandle> command) throws OperationFailed, InterruptedException {
         LOG.atWarn()
                 .addKeyValue("node", on.settings().node())
                 .addKeyValue(
-                        "archive_command", command.map(LastArchiving::describe).orElse("does not run"))
-                .log("PostgreSQL has shut its data down, and does not come to an end: it is ended");
+                        "archive_command", command.map(LastArchiving::describe).orElse("not running"))
+                .log("PostgreSQL has written its shutdown checkpoint but has not exited; requesting an immediate shutdown");
         Deadline deadline = Deadline.in(TO_END);
         ProgramRun unused = on.programs()
                 .run("pg_ctl", List.of("stop", "-D", on.files().data().toString(), "-m", "immediate", "-W"), deadline);
@@ -96,9 +106,8 @@ final class LastArchiving {
         }
     }
 
-    /** Its text may hold a password. */
+    /** Describes the process without its command line, which may contain a password. */
     private static String describe(ProcessHandle command) {
-        return "runs as process " + command.pid()
-                + command.info().startInstant().map(start -> " since " + start).orElse("");
+        return "running as process " + command.pid() + command.info().startInstant().map(start -> " since " + start).orElse("");
     }
 }

@@ -7,8 +7,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * PostgreSQL refuses to start when the process number in a left-over lock file belongs to any process today: after a restart of the
- * machine or container, or while the dead postmaster has not been collected. So it does when there is no number, as after a loss of power.
+ * Removes stale lock files. PostgreSQL refuses to start if the process ID in a stale lock file belongs to any existing
+ * process, as it may after a restart of the machine or container, or while the dead postmaster has not been reaped. It
+ * also refuses if the file has no process ID, as after a power failure.
  */
 final class LeftOverLocks {
     private final ServerContext on;
@@ -17,7 +18,10 @@ final class LeftOverLocks {
         this.on = on;
     }
 
-    /** Does nothing while a process of this data directory exists; without one, the locks are nobody's. */
+    /**
+     * Removes the stale lock files and the socket. Does nothing while any process of this data directory exists,
+     * because the locks may then be in use.
+     */
     void remove() throws IOException {
         if (!on.processes().all().isEmpty()) {
             return;

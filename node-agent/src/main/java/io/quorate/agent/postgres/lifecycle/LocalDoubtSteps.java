@@ -12,7 +12,7 @@ import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.List;
 
-/** {@link DoubtSteps} of the PostgreSQL on this machine. */
+/** Implements {@link DoubtSteps} for the PostgreSQL server on this machine. */
 public final class LocalDoubtSteps implements DoubtSteps {
     private final ServerContext on;
 
@@ -35,11 +35,11 @@ public final class LocalDoubtSteps implements DoubtSteps {
 
     @Override
     public ActionResult<Void> refuseClients(Duration deadline) {
-        return Attempts.settle("keep clients out", deadline, limit -> {
+        return Attempts.settle("reject client connections", deadline, limit -> {
             try (ServerSession session = on.sessions().openQuickly(limit)) {
                 List<String> staying = new ClientAdmission(on).refuse(session, limit);
                 if (!staying.isEmpty()) {
-                    throw new OperationFailed("these do not leave: " + String.join("; ", staying));
+                    throw new OperationFailed("these sessions did not terminate: " + String.join("; ", staying));
                 }
                 return ActionResult.done();
             }

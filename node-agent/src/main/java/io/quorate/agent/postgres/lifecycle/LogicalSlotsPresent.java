@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * With logical slots, PostgreSQL from 16.9, 17.5 and 18 on does not start as {@link LoweredPromotion} needs it, in recovery without hot
- * standby ({@code RestoreSlotFromDisk} in slot.c). So {@code max_connections} and its kin cannot become less beside them.
+ * Checks for logical slots that prevent lowering {@code max_connections} and related parameters. Since 16.9, 17.5 and
+ * 18, a server with logical slots does not start in recovery without hot standby ({@code RestoreSlotFromDisk} in
+ * slot.c), which {@link LoweredPromotion} requires.
  */
 public final class LogicalSlotsPresent {
     private static final String REFUSES = "SELECT number >= 180000 OR number BETWEEN 170005 AND 179999"
@@ -25,7 +26,7 @@ public final class LogicalSlotsPresent {
 
     private LogicalSlotsPresent() {}
 
-    /** Those that keep this server's values up. */
+    /** Returns the logical slots that prevent this server's values from being lowered. */
     static List<String> in(ServerSession session) throws SQLException {
         return session.isTrue(REFUSES)
                 ? session.rows(SLOTS).stream().map(row -> row.get(0).orElse("")).toList()
@@ -33,14 +34,13 @@ public final class LogicalSlotsPresent {
     }
 
     static String remedy(List<String> slots) {
-        return "logical slots (" + String.join(", ", slots) + ") keep PostgreSQL from starting as a lower value takes:"
-                + " take them out of the settings, restart, and add them anew";
+        return "logical replication slots (" + String.join(", ", slots) + ") prevent the kind of start that PostgreSQL needs to lower the value;" + " remove the slots from the settings, restart, and add them again";
     }
 
     /**
-     * What of new settings could never take effect, as sentences.
+     * Returns a message for each new setting that could never take effect.
      *
-     * @param recorded what is in the settings already is not refused again
+     * @param recorded the current settings, whose values are not rejected again
      */
     public static List<String> problems(
             ServerSession session, ControlData control, PostgresSettings wanted, PostgresSettings recorded)
@@ -61,8 +61,7 @@ public final class LogicalSlotsPresent {
             boolean isNew =
                     !numbers.getOrDefault(name, "").equals(recorded.parameters().get(name));
             if (!slots.isEmpty() && (isNew || !isKnown)) {
-                problems.add(name + " cannot go from " + value + " to " + numbers.get(name) + ": "
-                        + remedy(List.copyOf(slots)));
+                problems.add(name + " cannot be lowered from " + value + " to " + numbers.get(name) + ": " + remedy(List.copyOf(slots)));
             }
         });
         return problems;

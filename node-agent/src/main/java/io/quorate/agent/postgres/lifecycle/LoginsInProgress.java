@@ -13,19 +13,20 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Logins that were let in by lines of pg_hba that have been changed since: a session shows in pg_stat_activity when its client has proven who
- * it is, for which it may take a minute (authentication_timeout). From version 18 on it shows before that, too, as one that is starting.
+ * Handles logins that were accepted by pg_hba.conf rules that have since changed. A session appears in pg_stat_activity
+ * only after its client has authenticated, which may take a minute (authentication_timeout). Since PostgreSQL 18 it
+ * appears earlier, in the state "starting".
  */
 final class LoginsInProgress {
-    /** Of an entry of pg_stat_activity: whoever it is has proven that. */
+    /** An SQL condition that selects the rows of pg_stat_activity whose client has authenticated. */
     static final String IS_SESSION = "state IS DISTINCT FROM 'starting'";
 
     private static final Duration POLL = Duration.ofMillis(10);
 
-    /** Time for a login to end by itself: those of the agents take milliseconds. */
+    /** The time that a login is given to finish by itself. The agents' logins take milliseconds. */
     private static final Duration GRACE = Duration.ofMillis(300);
 
-    /** Children of the postmaster that no view shows either; they ignore SIGTERM. */
+    /** Matches the other children of the postmaster that no view shows. They ignore SIGTERM. */
     private static final Pattern OTHERS =
             Pattern.compile(": (logger|stats collector|archiver( (last was|failed on|archiving) .*)?) *$");
 
@@ -36,9 +37,10 @@ final class LoginsInProgress {
     }
 
     /**
-     * Returns when each of those that there are now is a session that shows, or has ended.
+     * Waits until each current login has become a visible session or has exited, and terminates slow ones.
      *
-     * @return those that do neither, for people: whoever asks for the password may wait for another system
+     * @return descriptions of the logins that did neither, for example because authentication is waiting for an
+     *     external system
      */
     List<String> awaitOrEnd(ServerSession session, Deadline deadline) throws SQLException, InterruptedException {
         Set<Long> unseen = new HashSet<>(on.processes().all());

@@ -21,17 +21,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Promotes a server with less of {@code max_connections} and its kin than the last primary had. Every start here begins in recovery, where
- * PostgreSQL insists on as much, unless nobody may read meanwhile: so the server is started once more without hot standby, and promoted from
- * outside. Its first record tells the standbys of the lower values; from then on they may start with them, too.
+ * Promotes a server with lower values of {@code max_connections} and related parameters than the previous primary had.
+ * Every start begins in recovery, where PostgreSQL requires values at least as high unless hot standby is off. The
+ * server is therefore restarted without hot standby, and promoted with pg_ctl. Its first WAL record announces the lower
+ * values to the standbys, which can then start with them too.
  *
- * <p>Only where that costs next to nothing, as after a restart in place, when the WAL ends with the checkpoint of the stop: no failover is
- * to take longer for it.
+ * <p>This is done only when it costs almost nothing, such as after a restart in place, when the WAL ends with the
+ * shutdown checkpoint. It must never delay a failover.
  */
 final class LoweredPromotion {
     private static final Logger LOG = LoggerFactory.getLogger(LoweredPromotion.class);
 
-    /** A checkpoint's record with the header of a page in it takes less; what else is replayed has changed pages. */
+    /**
+     * The amount of WAL, in bytes, that counts as nothing to replay. A checkpoint record is smaller even with a page
+     * header inside it; more WAL than this has changed data pages.
+     */
     private static final long NOTHING_TO_REPLAY = 512;
 
     private final ServerContext on;
@@ -44,7 +48,10 @@ final class LoweredPromotion {
         this.passage = new FencePassage(on);
     }
 
-    /** The server runs with more than is configured, and another start has nothing to replay. */
+    /**
+     * Returns true if the server runs with higher values than those configured, and a restart would have nothing to
+     * replay.
+     */
     boolean isDue(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
         if (!new RequiredMinimums(on).areRaised()) {
             return false;
@@ -67,7 +74,10 @@ final class LoweredPromotion {
         }
     }
 
-    /** False when PostgreSQL does not start with so little: then it runs as before, and can be promoted as ever. */
+    /**
+     * Restarts the server with the lower values and promotes it. Returns false if PostgreSQL does not start with them;
+     * it then runs as before, and can be promoted normally.
+     */
     boolean run(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Epoch before = EpochSetting.lastIn(on.files().epoch());
@@ -84,7 +94,7 @@ final class LoweredPromotion {
             return true;
         } finally {
             if (!isPromoted && new RequiredMinimums(on).areWaived()) {
-                // Nobody could look into it.
+                // Without hot standby the server accepts no connections, so it could not be monitored.
                 passage.endServer();
                 on.live().writeEpoch(before);
             }
@@ -99,13 +109,16 @@ final class LoweredPromotion {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("PostgreSQL does not start with less than it had, and keeps that");
+                    .log("PostgreSQL did not start with the lowered parameters; keeping the previous values");
             passage.endServer();
             return false;
         }
     }
 
-    /** Until its commits wait for the set they wait for what never comes: every start begins so. */
+    /**
+     * Promotes the server, and then applies the synchronous standbys. Until then commits block, because every start
+     * uses a list that no standby matches.
+     */
     private void promote(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         passage.requireGuarded();
@@ -116,7 +129,7 @@ final class LoweredPromotion {
         }
     }
 
-    /** A server that lets nobody in before it has left recovery. */
+    /** A server that accepts no connections until it has left recovery, and is therefore promoted with pg_ctl. */
     private static final class FromOutside implements FencePassage.Leaving, AutoCloseable {
         private static final String CANNOT_CONNECT_NOW = "57P03";
 
@@ -148,7 +161,7 @@ final class LoweredPromotion {
             }
         }
 
-        /** It waits for nobody's WAL. */
+        /** Does nothing, because this server is not waiting for WAL from an upstream. */
         @Override
         public void nudge() {}
 

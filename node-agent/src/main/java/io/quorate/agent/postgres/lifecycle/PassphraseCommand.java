@@ -9,26 +9,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The program that tells a starting server the passphrase of its key ({@code ssl_passphrase_command}). The postmaster waits for it, and takes no
- * signal meanwhile. One that hangs is ended: then the postmaster says what it lacks, and ends. For one start.
+ * Kills a hung {@code ssl_passphrase_command}, the program that supplies the passphrase of the server's key at startup.
+ * The postmaster waits for it, and handles no signals in the meantime. Once the command is killed, the postmaster logs
+ * an error and exits. An instance is used for one start.
  */
 final class PassphraseCommand {
     private static final Logger LOG = LoggerFactory.getLogger(PassphraseCommand.class);
 
-    /** More than asking a machine elsewhere takes. */
+    /** The timeout, which is long enough for a request to a remote machine. */
     static final Duration PATIENCE = Duration.ofSeconds(15);
 
     private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(1);
     private static final String SERVER = "postgres";
 
-    /** Of the processes that a postmaster has begun. It is itself shown by the path of its program. */
+    /** The title prefix of the postmaster's child processes. The postmaster itself shows the path of its executable. */
     private static final String TITLE = "postgres:";
 
     private final ProcessHandle server;
     private final Deadline patience;
     private Deadline nextLook = Deadline.in(BETWEEN_LOOKS);
 
-    /** @param server the postmaster, or who started it */
+    /**
+     * Starts the timeout for one server start.
+     *
+     * @param server the postmaster, or the process that started it
+     */
     PassphraseCommand(ProcessHandle server, Duration patience) {
         this.server = server;
         this.patience = Deadline.in(patience);
@@ -47,7 +52,7 @@ final class PassphraseCommand {
         for (ProcessHandle program : hanging) {
             LOG.atWarn()
                     .addKeyValue("pid", program.pid())
-                    .log("PostgreSQL waits for a program before it starts (ssl_passphrase_command): ended it");
+                    .log("killed a program that was blocking the start of PostgreSQL (ssl_passphrase_command)");
             List<ProcessHandle> all =
                     Stream.concat(program.descendants(), Stream.of(program)).toList();
             all.forEach(ProcessHandle::destroyForcibly);
@@ -59,7 +64,10 @@ final class PassphraseCommand {
         return isServer(pid) && !arguments.isEmpty() && !arguments.get(0).startsWith(TITLE);
     }
 
-    /** It loads its key before that: a program that runs still is no longer waited for, and may be one that an extension keeps. */
+    /**
+     * Returns true if the postmaster has started child processes. It loads its key before that, so it is not waiting
+     * for any program that is still running; such a program may belong to an extension.
+     */
     private static boolean hasBegunOthers(ProcessHandle postmaster) {
         return postmaster.children().anyMatch(child -> isServer(child.pid()));
     }

@@ -17,14 +17,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
 /**
- * Brings a standby to where its promotion takes moments: nobody who was let in to read is there any more, who could write after it, and all
- * WAL is replayed. Until then the server has been asked for nothing, and whatever fails leaves it as it is: one that was asked to promote has
- * to be ended when it does not come to it, and would begin its replay anew.
+ * Prepares a standby so that its promotion takes only moments: all read-only client sessions are terminated, because
+ * they could write after the promotion, and all WAL is replayed. No promotion has been requested yet, so a failure
+ * leaves the server as it is. In contrast, a server that does not complete a requested promotion must be killed, and
+ * would have to replay its WAL again.
  */
 final class PromotableStandby {
     private static final Duration POLL = Duration.ofMillis(10);
 
-    /** A replay that moves on has as long as it takes: nobody else gets through that WAL sooner. */
+    /**
+     * How long replay may make no progress. Replay that advances has no time limit, because no other node would replay
+     * that WAL sooner.
+     */
     static final Duration LONGEST_STANDSTILL = Duration.ofSeconds(10);
 
     private final ServerContext on;
@@ -52,7 +56,10 @@ final class PromotableStandby {
         }
     }
 
-    /** The replay position does not move during one long record, such as CREATE DATABASE, so the work of the startup process counts too. */
+    /**
+     * Waits until all local WAL is replayed. The replay position does not move during one long record, such as CREATE
+     * DATABASE, so the work of the startup process also counts as progress.
+     */
     private void awaitReplay(ServerSession session, BooleanSupplier isLeaseSafe)
             throws SQLException, OperationFailed, InterruptedException {
         try (ServerWork work = ServerWork.of(on, "replay before promotion")) {
@@ -64,17 +71,14 @@ final class PromotableStandby {
             throws SQLException, OperationFailed, InterruptedException {
         AtomicReference<Lsn> last = new AtomicReference<>();
         Deadline patience = work.extend(Deadline.afterStall(LONGEST_STANDSTILL, () -> Optional.ofNullable(last.get())));
-        // What is delayed on purpose is replayed at once when a promotion is asked for: such a standby is promoted only
-        // where somebody names it.
+        // Intentionally delayed WAL is replayed immediately when a promotion is requested. Such a standby is promoted
+        // only if an operator names it.
         for (SessionLook look = promotable(session);
                 !look.isLocalReplayFinished() && !look.isReplayDelayed();
                 look = promotable(session)) {
             look.replayLsn().ifPresent(last::set);
             if (patience.hasPassed()) {
-                throw new OperationFailed("not promoted: the replay has stood still at "
-                        + look.replayLsn().map(Lsn::toString).orElse("an unknown place") + " for "
-                        + LONGEST_STANDSTILL.toSeconds()
-                        + " s");
+                throw new OperationFailed("not promoted: WAL replay has been stalled at " + look.replayLsn().map(Lsn::toString).orElse("an unknown position") + " for " + LONGEST_STANDSTILL.toSeconds() + " s");
             }
             if (!isLeaseSafe.getAsBoolean()) {
                 throw new OperationFailed("not promoted: the lease is no longer safe");
@@ -86,10 +90,10 @@ final class PromotableStandby {
     static SessionLook promotable(ServerSession session) throws SQLException, OperationFailed {
         SessionLook look = SessionLook.of(session);
         if (!look.isInRecovery()) {
-            throw new OperationFailed("the server has left recovery already");
+            throw new OperationFailed("the server has already left recovery");
         }
         if (look.isReplayPaused()) {
-            throw new OperationFailed("the server's replay is paused: a promotion would stop it");
+            throw new OperationFailed("WAL replay is paused, so a promotion would shut down the server");
         }
         return look;
     }

@@ -29,12 +29,15 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Promotes onto one reserved timeline, through the fence, while the lease is safe. */
+/** Promotes the server onto a reserved timeline, lowering the fence for it, while the lease is safe. */
 public final class PromotionRun {
     private static final Logger LOG = LoggerFactory.getLogger(PromotionRun.class);
     private static final Duration CHECKPOINT_STALL = Duration.ofMinutes(10);
 
-    /** Standbys attach and clients are let in meanwhile: both wait for the same disk. */
+    /**
+     * The delay before the checkpoint that follows a promotion. During that time standbys attach and clients connect,
+     * and both need the same disk.
+     */
     private static final Duration BEFORE_CHECKPOINT = Duration.ofMillis(400);
 
     private static final int LOG_OF_PROMOTION = 64 << 10;
@@ -51,7 +54,11 @@ public final class PromotionRun {
         this.passage = new FencePassage(on);
     }
 
-    /** @param limit how long each step of the promotion may make no progress */
+    /**
+     * Promotes the server, and returns the new timeline with its fork point.
+     *
+     * @param limit how long each step of the promotion may make no progress
+     */
     public Promoted run(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration limit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         ServerLog log = new ServerLog(on.files());
@@ -67,10 +74,10 @@ public final class PromotionRun {
             }
             slots.run(epoch, deadline);
         } catch (SQLException lost) {
-            // The session only knows that the server has gone.
+            // The session error shows only that the server has exited. The server log has the cause.
             Optional<String> why = Complaint.ofPromotion(log.since(before, LOG_OF_PROMOTION));
             if (why.isPresent()) {
-                throw new OperationFailed("PostgreSQL ended when it was promoted: " + why.get(), lost);
+                throw new OperationFailed("PostgreSQL exited during the promotion: " + why.get(), lost);
             }
             throw lost;
         }
@@ -109,14 +116,17 @@ public final class PromotionRun {
             return session.isTrue("SELECT pg_is_in_recovery()");
         }
 
-        /** Only one that sleeps: every process reads the configuration for it. */
+        /**
+         * Reloads the configuration only if the startup process is sleeping, because a reload makes every process read
+         * the files.
+         */
         @Override
         public void nudge() throws SQLException {
             session.execute("SELECT pg_reload_conf() FROM pg_stat_activity"
                     + " WHERE backend_type = 'startup' AND wait_event LIKE 'Recovery%'");
         }
 
-        /** Empty when it has left recovery since. */
+        /** Returns the replayed LSN, or empty if the server has left recovery in the meantime. */
         @Override
         public Optional<Lsn> replayed() throws SQLException {
             return SessionLook.of(session).replayLsn();
@@ -128,7 +138,10 @@ public final class PromotionRun {
         }
     }
 
-    /** The end of recovery reads the last record once more, from the newest timeline's file: see {@link PartialSegment}. */
+    /**
+     * Restarts the server if an incomplete segment hides the end of its WAL. At the end of recovery PostgreSQL reads
+     * the last record again, from the newest timeline's file; see {@link PartialSegment}.
+     */
     private void restartWhereItsEndIsHidden(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Optional<Path> begun = begunSegment();
@@ -142,12 +155,15 @@ public final class PromotionRun {
                 .addKeyValue("node", on.settings().node())
                 .addKeyValue("file", begun.get())
                 .log(
-                        "a receiver was cut off in a new timeline's first segment: the server is restarted without it, then promoted");
+                        "the WAL receiver was stopped in the first segment of a new timeline; restarting the server without that segment before the promotion");
         new ServerStop(on).run(deadline);
         new ServerStart(on).run(Deadline.in(FreshStandby.REPLAY));
     }
 
-    /** Where that cannot be told, PostgreSQL has the last word. */
+    /**
+     * Returns the incomplete first segment of the newest timeline, if any. If that cannot be determined, the promotion
+     * proceeds and PostgreSQL decides.
+     */
     private Optional<Path> begunSegment() {
         try {
             return new PartialSegment(on.files().data(), on.history()).unfinished();
@@ -155,12 +171,15 @@ public final class PromotionRun {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .setCause(e)
-                    .log("whether the newest timeline's first segment is complete cannot be told");
+                    .log("could not determine whether the first WAL segment of the newest timeline is complete");
             return Optional.empty();
         }
     }
 
-    /** The failure that led here is told, not this one: whatever comes next on this server sets the list anew. */
+    /**
+     * Blocks commits again after a failed promotion. A failure here is only logged, so that the original failure is
+     * reported. The next operation on this server sets the list again anyway.
+     */
     private void withdraw(ServerSession session, Epoch before, Deadline deadline) throws IOException {
         try {
             waits.withdraw(session, before, deadline);
@@ -168,15 +187,16 @@ public final class PromotionRun {
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("a server that was not promoted, or has ended, has not read that its commits are blocked");
+                    .log("could not reload synchronous_standby_names after a failed promotion; the server may have exited");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     /**
-     * Until the first checkpoint has ended, pg_control names the old timeline, and a rewind against this server would not see that
-     * they diverged. Rewinds wait for it, writes need not.
+     * Starts a checkpoint in the background. Until the first checkpoint has completed, pg_control names the old
+     * timeline, and a rewind against this server would not detect the divergence. Rewinds wait for the checkpoint, but
+     * writes need not.
      */
     private void writeOutPages() {
         Thread checkpoint = new Thread(this::checkpoint, "checkpoint-after-promotion");
@@ -194,7 +214,7 @@ public final class PromotionRun {
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("reason", e.getMessage())
-                    .log("no checkpoint after the promotion; rewinds against this node wait for the next one");
+                    .log("could not run a checkpoint after the promotion; rewinds against this node wait for the next one");
         }
     }
 }

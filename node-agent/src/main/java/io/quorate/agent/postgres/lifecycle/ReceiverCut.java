@@ -17,11 +17,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Cuts a running standby off its upstream, and tells where its WAL ends: a choice may rest on that. */
+/**
+ * Disconnects a running standby from its upstream by stopping the WAL receiver, and reports where its WAL ends. An
+ * election may depend on that position.
+ */
 public final class ReceiverCut {
     private static final Duration POLL = Duration.ofMillis(20);
 
-    /** A reader may hold the replay up for max_standby_streaming_delay, half a minute by default: writes would wait as long. */
+    /**
+     * How long read-only queries may delay replay before they are terminated. They could otherwise delay it for
+     * max_standby_streaming_delay, 30s by default, and writes would wait as long.
+     */
     private static final Duration READERS_TIME = Duration.ofSeconds(1);
 
     private static final Duration LOOK = Duration.ofMillis(100);
@@ -38,8 +44,9 @@ public final class ReceiverCut {
     }
 
     /**
-     * Clients' sessions are ended where the replay does not end soon: the next {@link UpstreamSwitch#follow} lets them in again. One that
-     * takes long, or is delayed on purpose, is not waited for, if the end of the WAL is known without it.
+     * Records the promise, stops the WAL receiver, and returns the end of the WAL. Client sessions are terminated if
+     * replay does not finish soon; the next {@link UpstreamSwitch#follow} accepts connections again. A long or
+     * intentionally delayed replay is not awaited if the end of the WAL is known without it.
      */
     public WalPosition run(Epoch promised, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -47,7 +54,8 @@ public final class ReceiverCut {
         Lsn end;
         try (ServerSession session = on.sessions().openQuickly(deadline)) {
             UpstreamSwitch.requireStandby(session);
-            // The promise first: whatever is cut short after it, nothing older is received again.
+            // Record the promise first, so that no WAL of an older epoch is received again even if a later step is
+            // interrupted.
             on.live().promise().raise(promised);
             new ManagedFiles(on).cleanAutoConfig(on.files().data());
             on.live().cutUpstream();
@@ -69,20 +77,24 @@ public final class ReceiverCut {
         return new FreshStandby(on).make(staying, Optional.of(end));
     }
 
-    /** It does one thing at a time: when it answers, it has told the startup process of the reload, too. */
+    /**
+     * Waits for the postmaster to respond. It handles one event at a time, so by then it has forwarded the reload to
+     * the startup process.
+     */
     private void awaitPostmaster(Deadline deadline) throws SQLException {
         try {
             on.sessions().probe(deadline);
         } catch (RefusedByServer answer) {
-            // That it can make no process is an answer as well.
+            // A failure to fork is a response too.
         }
     }
 
     /**
-     * The usual end. A startup process that rests between two attempts has no receiver, has asked for none, and reads its settings before the next
-     * attempt (WaitForWALToBecomeAvailable). One that waits for a stream may have asked for a receiver that does not show yet.
+     * Waits for the usual final state. A startup process that sleeps between two attempts has no WAL receiver, has
+     * requested none, and reads its configuration before the next attempt (WaitForWALToBecomeAvailable). A startup
+     * process that waits for a stream may have requested a receiver that is not visible yet.
      *
-     * @return empty when the replay is delayed, or does not rest at the deadline
+     * @return empty if replay is delayed, or the startup process is not sleeping at the deadline
      */
     private Optional<WalPosition> awaitResting(ServerSession session, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
@@ -94,7 +106,7 @@ public final class ReceiverCut {
             }
             if (isResting && isSettled(look) && look.replayLsn().isPresent()) {
                 WalPosition end = position();
-                // What was received on a timeline that the replay has yet to enter is no part of that position.
+                // This position excludes WAL received on a timeline that replay has not reached yet.
                 if (look.receivedLsn()
                         .filter(received -> received.isAfter(end.lsn()))
                         .isEmpty()) {
@@ -106,7 +118,10 @@ public final class ReceiverCut {
         return Optional.empty();
     }
 
-    /** How far the WAL goes for sure: a receiver flushes what it has when it ends. After a start it may take long until that is known again. */
+    /**
+     * Returns a position that the WAL has certainly reached, because a WAL receiver flushes its data when it exits.
+     * After a restart it may take a long time until that position is known again.
+     */
     private Lsn flushed(ServerSession session, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         while (!deadline.hasPassed()) {
@@ -115,14 +130,15 @@ public final class ReceiverCut {
             }
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("the receiver was not gone within the deadline");
+        throw new OperationFailed("the WAL receiver did not exit before the deadline");
     }
 
     /**
-     * Two looks in a row must show that no receiver runs and that the startup process waits: it has then read the emptied
-     * setting (a signal wakes it, and it looks at its settings before it asks for a receiver again), and nothing can arrive.
+     * Waits until two consecutive checks show that no WAL receiver is running and the startup process is waiting. It
+     * has then read the empty primary_conninfo (a signal wakes it, and it checks its configuration before it requests
+     * another receiver), so no more WAL can arrive.
      *
-     * @return empty when the replay is delayed, or goes on at the deadline
+     * @return empty if replay is delayed, or is still running at the deadline
      */
     private Optional<WalPosition> awaitSettled(ServerSession session, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
@@ -144,7 +160,10 @@ public final class ReceiverCut {
         return look.receiver().isCut() && look.isLocalReplayFinished();
     }
 
-    /** The startup process ends it when it needs more WAL, and so not before it has replayed what there is. */
+    /**
+     * Terminates the WAL receiver. The startup process would do so only when it needs more WAL, that is, after it has
+     * replayed all local WAL.
+     */
     private static void endReceiver(ServerSession session) throws SQLException {
         for (List<Optional<String>> row :
                 session.rows("SELECT pid FROM pg_stat_activity WHERE backend_type = 'walreceiver'")) {
@@ -152,7 +171,7 @@ public final class ReceiverCut {
         }
     }
 
-    /** Of a server whose replay goes on. */
+    /** Waits until the end of the WAL is known, on a server that is still replaying. */
     private WalPosition awaitEnd(ServerSession session, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         while (!deadline.hasPassed()) {
@@ -166,19 +185,19 @@ public final class ReceiverCut {
             }
             if (look.receiver().isCut() && look.isReplayDelayed()) {
                 throw new OperationFailed(
-                        "the replay is delayed (recovery_min_apply_delay), and how much WAL is still to"
-                                + " come is not known after a start: no election counts with this node until it has replayed that");
+                        "WAL replay is delayed (recovery_min_apply_delay), and the amount of WAL left to replay is unknown because" + " the server was restarted; this node does not count in an election until it has replayed that WAL");
             }
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("the receiver was not gone, or not all local WAL replayed, within the deadline");
+        throw new OperationFailed("the WAL receiver did not exit, or local WAL was not fully replayed, before the deadline");
     }
 
     /**
-     * The end of what was received, where that is the end of all: a receiver begins where the WAL ends that was here before, flushes what it
-     * has when it ends (walreceiver.c, WalRcvDie), and its last word outlives it. The server tells it only if replay and receiver were on the
-     * same timeline (walsender.c, GetStandbyFlushRecPtr). Nothing more arrives: the startup process was told of the emptied setting while it
-     * was busy, and takes it over before it asks for another receiver (WaitForWALToBecomeAvailable).
+     * Returns the end of the received WAL, if that is the end of all WAL. A WAL receiver starts where the existing WAL
+     * ends, flushes its data when it exits (walreceiver.c, WalRcvDie), and its last position remains available. The
+     * server reports that position only if replay and receiver were on the same timeline (walsender.c,
+     * GetStandbyFlushRecPtr). No more WAL can arrive: the startup process was signaled about the empty primary_conninfo
+     * while it was busy, and applies it before it requests another receiver (WaitForWALToBecomeAvailable).
      */
     private Optional<WalPosition> received(SessionLook look) throws SQLException {
         WalPosition told = position();

@@ -33,13 +33,16 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts the server behind the fence, and waits until it has replayed all the WAL that it holds, unless a part of that is delayed. */
+/**
+ * Starts the server behind the fence, and waits until it has replayed all its local WAL, except for intentionally
+ * delayed WAL.
+ */
 public final class ServerStart {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStart.class);
     private static final Duration POLL = Duration.ofMillis(10);
     private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
 
-    /** For what passes by itself, such as connections that are all taken. */
+    /** How long a rejected login is retried. The cause may be temporary, such as all connections being in use. */
     private static final Duration REFUSAL = Duration.ofSeconds(3);
 
     private static final Duration BETWEEN_REFUSALS = Duration.ofMillis(200);
@@ -53,7 +56,10 @@ public final class ServerStart {
         this.serverLog = new ServerLog(on.files());
     }
 
-    /** The deadline is extended for as long as the recovery makes progress. */
+    /**
+     * Starts the server, and returns the end of its WAL. The deadline is extended for as long as recovery makes
+     * progress.
+     */
     public WalPosition run(Deadline stall) throws IOException, OperationFailed, InterruptedException {
         try (ServerWork work = ServerWork.of(on, "recovery")) {
             return startAndReplay(work.extend(stall));
@@ -69,7 +75,7 @@ public final class ServerStart {
                 block(deadline);
                 return position.get();
             }
-            // It was about to end.
+            // The running server exited in the meantime, so a new one is started.
         }
         endOrphans(deadline);
         prepare(deadline);
@@ -80,7 +86,10 @@ public final class ServerStart {
                 deadline);
     }
 
-    /** An attempt to promote this server that was cut short may have left a list of standbys. */
+    /**
+     * Blocks commits on a server that is already running. An interrupted promotion may have left a list of synchronous
+     * standbys.
+     */
     private void block(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         try (ServerSession session = on.sessions().open(deadline.atMost(ONE_ANSWER))) {
             if (on.live().writeStandbys(SyncList.blocked())
@@ -88,11 +97,14 @@ public final class ServerStart {
                 on.live().reload(session, deadline);
             }
         } catch (SQLException e) {
-            throw new OperationFailed("the server does not take over what its commits wait for", e);
+            throw new OperationFailed("could not apply synchronous_standby_names", e);
         }
     }
 
-    /** A server that does not come up with its settings is started again with others: see {@link StartSettings}. */
+    /**
+     * Launches the server and waits for it. If it fails to start, it is retried with other settings; see
+     * {@link StartSettings}.
+     */
     private <T> T launch(Awaiting<T> awaiting, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         StartSettings settings = new StartSettings(on);
@@ -118,7 +130,7 @@ public final class ServerStart {
         }
     }
 
-    /** One that runs, and comes no further. */
+    /** Stops a server that is running but cannot make progress. Returns true if it did so. */
     private boolean endInVain(OperationFailed failure, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         if (failure instanceof SessionsRefused || failure instanceof DataUnusable) {
@@ -138,21 +150,22 @@ public final class ServerStart {
         return process;
     }
 
-    /** Whether the server that is waited for exists. */
+    /** Checks whether the server that is being awaited is still running. */
     @FunctionalInterface
     private interface Presence {
         boolean isThere() throws OperationFailed;
     }
 
-    /** What the start of a server is to come to. */
+    /** Waits for the desired outcome of a server start. */
     @FunctionalInterface
     private interface Awaiting<T> {
         T of(Process server) throws IOException, OperationFailed, InterruptedException;
     }
 
     /**
-     * Starts a directory that a rewind has just made, with its upstream, and waits until it answers: only then is it consistent. Clients
-     * stay refused, and nothing is acknowledged to the upstream.
+     * Starts a server on a freshly rewound data directory, streaming from the upstream, and waits until it accepts
+     * connections. Only then is the data consistent. Clients stay rejected, and nothing is acknowledged to the
+     * upstream.
      */
     public void runTowards(Upstream upstream, RecoveryWatch watch, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
@@ -167,8 +180,9 @@ public final class ServerStart {
     }
 
     /**
-     * Starts it for a promotion that follows at once. Nobody gets in before that, the agent neither, and so PostgreSQL takes less than the
-     * last primary had: see {@link RequiredMinimums}.
+     * Starts the server without hot standby, for an immediate promotion. No session can connect before the promotion,
+     * not even the agent's, so PostgreSQL accepts lower values than the previous primary had; see
+     * {@link RequiredMinimums}.
      */
     void runUnseen(Epoch epoch, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         endOrphans(deadline);
@@ -201,8 +215,7 @@ public final class ServerStart {
             watch.check();
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("the rewound server has not become consistent within the deadline (its last answer: "
-                + lastAnswer + "); " + serverLog.toldSince(logSize));
+        throw new OperationFailed("the rewound server did not reach a consistent state before the deadline (last response: " + lastAnswer + "); " + serverLog.toldSince(logSize));
     }
 
     private ServerSession open(Deadline deadline) throws SQLException {
@@ -212,13 +225,16 @@ public final class ServerStart {
         return on.sessions().open(deadline.atMost(ONE_ANSWER));
     }
 
-    /** The agent gets in where nobody else would. Only settings that it has not come up with before can be taken back. */
+    /**
+     * Checks that ordinary sessions can be opened with new settings, because the agent's own sessions may work when
+     * others do not. Only settings that the server has not started with before can be rolled back.
+     */
     private void requireOpen(Deadline deadline) throws IOException, SessionsRefused {
         if (on.shared().current().equals(on.shared().started())) {
             return;
         }
         try (ServerSession anybodys = on.sessions().openAsClient(deadline.atMost(ONE_ANSWER))) {
-            LOG.atDebug().addKeyValue("session", anybodys).log("sessions can begin with the new settings");
+            LOG.atDebug().addKeyValue("session", anybodys).log("sessions can be opened with the new settings");
         } catch (SQLException e) {
             SessionsRefused.throwIfFor(e, on.shared());
         }
@@ -226,7 +242,7 @@ public final class ServerStart {
 
     private static void requireRecovery(ServerSession session) throws SQLException, OperationFailed {
         if (!SessionLook.of(session).isInRecovery()) {
-            throw new OperationFailed("a server that accepts writes runs here: it is left as it is");
+            throw new OperationFailed("a server that accepts writes is already running on this node; it is left untouched");
         }
     }
 
@@ -234,7 +250,7 @@ public final class ServerStart {
         passphrase.ifPresent(PassphraseCommand::endIfItHangs);
         if (!process.isAlive()) {
             throw DataUnusable.orNot(
-                    "PostgreSQL ended while it was starting; " + serverLog.toldSince(logSize),
+                    "PostgreSQL exited during startup; " + serverLog.toldSince(logSize),
                     serverLog.tailSince(logSize));
         }
         return true;
@@ -243,17 +259,17 @@ public final class ServerStart {
     private void requireWhole() throws IOException, OperationFailed {
         DataDirectory state = DataDirectoryLook.state(on.files(), on.rejoin());
         if (state != DataDirectory.PRESENT) {
-            throw new OperationFailed("the data directory " + on.files().data() + " is " + state
-                    + on.rejoin().operation().map(name -> " (" + name + ")").orElse("")
-                    + " and is not started: clone it from the primary");
+            throw new OperationFailed("the data directory " + on.files().data() + " is " + state + on.rejoin().operation().map(name -> " (" + name + ")").orElse("") + " and cannot be started; clone it from the primary");
         }
     }
 
-    /** Sessions that outlived their postmaster may still write, and would keep a new one from starting. */
+    /**
+     * Kills backends that have outlived their postmaster. They may still write, and would prevent a new postmaster from
+     * starting.
+     */
     private void endOrphans(Deadline deadline) throws OperationFailed {
         if (!on.processes().all().isEmpty() && !on.processes().endAll(deadline.remaining())) {
-            throw new OperationFailed("processes of an earlier server of this data directory do not end: "
-                    + on.processes().all());
+            throw new OperationFailed("could not kill the processes of a previous server in this data directory: " + on.processes().all());
         }
     }
 
@@ -280,7 +296,10 @@ public final class ServerStart {
         }
     }
 
-    /** It helps a server to come up. One that comes up without it is not kept down by a file that this does not understand. */
+    /**
+     * Removes incomplete segments that could prevent the start. A failure is only logged, so that an unrecognized file
+     * does not block a server that would start anyway.
+     */
     private void removeUnfinishedSegments() {
         try {
             List<Path> removed = new PartialSegment(on.files().data(), on.history()).removeUnfinished();
@@ -289,17 +308,20 @@ public final class ServerStart {
                         .addKeyValue("node", on.settings().node())
                         .addKeyValue("files", removed)
                         .log(
-                                "removed WAL that a receiver had begun to copy under a new timeline's name: the old one's file has it");
+                                "removed incomplete WAL segments that a WAL receiver had begun on a new timeline; the previous timeline's segment contains the same WAL");
             }
         } catch (IOException | IllegalArgumentException | DirectoryIteratorException e) {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .setCause(e)
-                    .log("whether the newest timeline's first segment is complete cannot be told");
+                    .log("could not determine whether the first WAL segment of the newest timeline is complete");
         }
     }
 
-    /** Empty when the server is not there any more. */
+    /**
+     * Waits until the server has replayed its local WAL, and returns the end of the WAL. Returns empty if the server
+     * has exited.
+     */
     private Optional<WalPosition> awaitReplayed(Presence server, long logSize, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         String lastAnswer = "none";
@@ -315,7 +337,7 @@ public final class ServerStart {
             } catch (RefusedByServer refusal) {
                 patience = patience.or(() -> Optional.of(deadline.atMost(REFUSAL)));
                 if (patience.get().hasPassed()) {
-                    throw new OperationFailed("PostgreSQL has started, and refuses the agent", refusal);
+                    throw new OperationFailed("PostgreSQL has started, but rejects the agent's connection", refusal);
                 }
                 lastAnswer = String.valueOf(refusal.getMessage());
                 Thread.sleep(BETWEEN_REFUSALS.toMillis());
@@ -331,11 +353,13 @@ public final class ServerStart {
             }
             Thread.sleep(POLL.toMillis());
         }
-        throw new OperationFailed("PostgreSQL has not replayed all local WAL within the deadline (its last answer: "
-                + lastAnswer + "); " + serverLog.toldSince(logSize));
+        throw new OperationFailed("PostgreSQL did not replay all local WAL before the deadline (last response: " + lastAnswer + "); " + serverLog.toldSince(logSize));
     }
 
-    /** Two looks in a row must agree: between them lies no moment in which the server replayed. Empty when the session is old. */
+    /**
+     * Polls until two consecutive checks agree, which shows that no WAL was replayed in between. Returns empty when the
+     * session's time is used up.
+     */
     private Optional<WalPosition> replayedWithin(ServerSession session, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         Deadline sessionEnd = deadline.atMost(ONE_ANSWER.dividedBy(2));
@@ -343,11 +367,10 @@ public final class ServerStart {
         while (!sessionEnd.hasPassed()) {
             SessionLook look = SessionLook.of(session);
             if (!look.isInRecovery()) {
-                throw new OperationFailed("a server that accepts writes runs here: it is left as it is");
+                throw new OperationFailed("a server that accepts writes is already running on this node; it is left untouched");
             }
             if (look.isReplayPaused()) {
-                throw new OperationFailed("the server's replay is paused: SELECT pg_wal_replay_resume(), or raise the"
-                        + " settings that its log names (max_connections and its kin)");
+                throw new OperationFailed("WAL replay is paused; run SELECT pg_wal_replay_resume(), or increase the" + " parameters that the server log names (such as max_connections)");
             }
             if (look.isLocalReplayFinished()
                     && look.replayLsn().isPresent()
@@ -355,7 +378,8 @@ public final class ServerStart {
                 return Optional.of(position(deadline));
             }
             if (look.isReplayDelayed()) {
-                // It serves readers meanwhile, and nobody else comes to that WAL sooner.
+                // The server can serve read-only queries in the meantime, and no other node would replay that WAL
+                // sooner.
                 return Optional.of(position(deadline));
             }
             before = look.isLocalReplayFinished() ? look.replayLsn() : Optional.empty();

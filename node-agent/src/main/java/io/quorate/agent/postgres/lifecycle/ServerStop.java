@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the server with a shutdown checkpoint. PostgreSQL waits for every session to end, shuts the data down, has the standbys receive the rest
- * and the archiver run once more, and ends last.
+ * Stops the server with a shutdown checkpoint. PostgreSQL waits for every session to exit, writes the checkpoint, sends
+ * the remaining WAL to the standbys, runs the archiver once more, and then exits.
  */
 public final class ServerStop {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStop.class);
@@ -32,18 +32,29 @@ public final class ServerStop {
     private byte[] lastControl = {};
     private Optional<ControlData> shutDownData = Optional.empty();
 
-    /** Waits for as long as the shutdown makes progress. The deadlines of the methods limit only the time without progress. */
+    /**
+     * Creates a stop that waits for as long as the shutdown makes progress. The deadlines of the methods limit only the
+     * time without progress.
+     */
     public ServerStop(ServerContext on) {
         this(on, () -> true);
     }
 
-    /** @param mayContinue false ends the wait even if the shutdown makes progress, for a time limit that the operator has set */
+    /**
+     * Creates a stop that can be cut short.
+     *
+     * @param mayContinue returns false to end the wait even if the shutdown makes progress, for a time limit that the
+     *     operator has set
+     */
     public ServerStop(ServerContext on, BooleanSupplier mayContinue) {
         this.on = on;
         this.mayContinue = mayContinue;
     }
 
-    /** Ends it in order, or else the hard way: its next start then recovers. Does nothing when it is down already. */
+    /**
+     * Stops the server cleanly, or kills it if that fails, in which case its next start runs crash recovery. Does
+     * nothing to a server that is already down.
+     */
     public void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         if (!on.processes().all().isEmpty()) {
             stop(deadline);
@@ -62,15 +73,16 @@ public final class ServerStop {
                     .log("PostgreSQL did not shut down cleanly and is killed");
         }
         if (!on.processes().endAll(END_LIMIT)) {
-            throw new OperationFailed("these processes of the server do not end: "
-                    + on.processes().all());
+            throw new OperationFailed("could not kill these server processes: " + on.processes().all());
         }
     }
 
     /**
-     * Returns the {@link #endOfWal} when the data are shut down, or the server is down. What archives them may go on; {@link #run} ends that.
+     * Stops the server, and returns the {@link #endOfWal} once the shutdown checkpoint is written or the server is
+     * down. The archiver may still be running; {@link #run} stops it.
      *
-     * @throws OperationFailed naming who holds it up; the server is on its way down all the same
+     * @throws OperationFailed if the shutdown is blocked; the message names the blocking sessions, and the server
+     *     continues to shut down
      */
     public WalPosition shutDown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         awaitShutdown(deadline);
@@ -88,19 +100,22 @@ public final class ServerStop {
             Deadline stall = work.extend(deadline.extendedBy(sessions.progress()));
             while (!isDown() && !isShutDown(stall)) {
                 if (sessions.areStaying() || stall.hasPassed() || !mayContinue.getAsBoolean()) {
-                    throw new OperationFailed("PostgreSQL does not stop" + sessions.whoStays());
+                    throw new OperationFailed("PostgreSQL did not stop" + sessions.whoStays());
                 }
                 Thread.sleep(POLL.toMillis());
             }
         }
     }
 
-    /** The postmaster is cheap to find; the others count when it has gone. */
+    /** Returns true if no server process is left. The postmaster is checked first, because it is cheap to find. */
     private boolean isDown() {
         return on.processes().postmaster().isEmpty() && on.processes().all().isEmpty();
     }
 
-    /** The file is written a few times during a stop. */
+    /**
+     * Returns true if the shutdown checkpoint has been written. The control file changes several times during a stop,
+     * and is parsed only when it has changed.
+     */
     private boolean isShutDown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         byte[] control = Files.readAllBytes(on.files().control());
         if (!Arrays.equals(control, lastControl)) {
@@ -114,7 +129,7 @@ public final class ServerStop {
         return shutDownData.isPresent() && StartPhase.isStopping(on.files());
     }
 
-    /** What was read during the stop holds as long as the file is the same. */
+    /** Returns the control data, reusing what was read during the stop if the file is unchanged. */
     private ControlData control(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         boolean isKnown = shutDownData.isPresent()
                 && Arrays.equals(Files.readAllBytes(on.files().control()), lastControl);
@@ -124,8 +139,9 @@ public final class ServerStop {
     }
 
     /**
-     * Where the WAL of a server that has been shut down ends: of a primary the start of the shutdown record, so that a standby
-     * whose WAL ends there lacks nothing but this record, and one that has received it ends behind it.
+     * Returns the end of the WAL of a server that has been shut down. For a primary this is the start of the shutdown
+     * checkpoint record: a standby whose WAL ends there lacks only that record, and a standby that has received it ends
+     * after that position.
      */
     public WalPosition endOfWal(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         ControlData control = control(deadline);

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Whether a server that gives no answer may still be on its way up. A server that says so itself has as long as its recovery takes;
- * one that says nothing has a short while.
+ * Determines whether a server that does not respond may still be starting. A server that reports that it is starting is
+ * given as long as its recovery takes. A server that reports nothing is given only a short time.
  */
 public final class StartPhase {
     private static final String CANNOT_CONNECT_NOW = "57P03";
@@ -27,22 +27,28 @@ public final class StartPhase {
         this.files = files;
     }
 
-    /** It recovers, and lets nobody in before it has been promoted (hot_standby is off). */
+    /**
+     * Returns true if the server is in recovery with hot_standby off, and so accepts no connections until it is
+     * promoted.
+     */
     static boolean isUnseenStandby(ServerFiles files) {
         return status(files).filter("standby"::equals).isPresent();
     }
 
-    /** It says so in its own file: who asks it for a session only has it fork, and refuse in a line of its log. */
+    /**
+     * Returns true if postmaster.pid shows that the server is starting. A connection attempt would only cause a fork
+     * and a rejection in the server log.
+     */
     static boolean isStarting(ServerFiles files) {
         return status(files).filter(STARTING::equals).isPresent();
     }
 
-    /** It was told to stop, and has not ended. */
+    /** Returns true if the server was asked to stop and has not exited yet. */
     static boolean isStopping(ServerFiles files) {
         return status(files).filter("stopping"::equals).isPresent();
     }
 
-    /** The answer of a server that lets nobody in yet. */
+    /** Returns true if the error means that the server is not accepting connections yet. */
     public static boolean isRefusalOfStart(SQLException answer) {
         return CANNOT_CONNECT_NOW.equals(answer.getSQLState());
     }
@@ -58,7 +64,7 @@ public final class StartPhase {
         return isRefusalOfStart(answer) || RefusedByServer.in(answer).isPresent() || !silentStart.hasPassed();
     }
 
-    /** It has been up, or is on its way down. */
+    /** Returns true if the server has finished starting, including if it is now shutting down. */
     private boolean isUp() {
         return status(files).filter(status -> !status.equals(STARTING)).isPresent();
     }

@@ -20,14 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a start that failed is tried again with: the node's own certificate where the users' is broken, no library that is not installed here, more
- * where the primary had more, then the settings that the server last came up with. A mistake in the cluster's settings keeps no node down. For one
- * start.
+ * Chooses the settings with which a failed server start is retried: the node's own certificate if the user's is
+ * invalid, no libraries that are not installed here, higher values where the primary had them, and finally the settings
+ * that the server last started with. An error in the cluster-wide settings therefore keeps no node down. An instance is
+ * used for one start.
  */
 final class StartSettings {
     private static final Logger LOG = LoggerFactory.getLogger(StartSettings.class);
 
-    /** In English: see {@link UnheardStart}. */
+    /** Matches the English message for a missing library. See {@link UnheardStart}. */
     private static final Pattern MISSING =
             Pattern.compile("could not access file \"(?:[^\"]*/)?([^\"/]+)\": No such file");
 
@@ -42,7 +43,10 @@ final class StartSettings {
         this.on = on;
     }
 
-    /** An attempt begins. Settings that are new may ask for less than the primary had: clients need not wait for a start that must fail. */
+    /**
+     * Prepares a start attempt. New settings may be lower than the primary's, so they are raised beforehand, to spare
+     * clients the wait for a start that must fail.
+     */
     void begin(Deadline deadline) throws IOException, InterruptedException {
         used = on.shared().current();
         if (!isRaised && !used.equals(on.shared().started())) {
@@ -50,12 +54,12 @@ final class StartSettings {
         }
     }
 
-    /** Those that the next attempt loads in the place of the configured ones. */
+    /** Returns the libraries that the next attempt loads instead of the configured ones, if any. */
     Optional<String> libraries() {
         return libraries;
     }
 
-    /** True when another attempt makes sense. */
+    /** Adjusts the settings after a failed attempt. Returns true if another attempt is worthwhile. */
     boolean remedy(OperationFailed failure, Deadline deadline) throws IOException, InterruptedException {
         if (new SlotCopies(on).withdraw(String.valueOf(failure.getMessage()))) {
             return true;
@@ -63,7 +67,7 @@ final class StartSettings {
         if (passesOverLibrary(String.valueOf(failure.getMessage()), deadline) || new ServedTls(on).passOver(deadline)) {
             return true;
         }
-        // Once: what ALTER SYSTEM has set stays lower, however often it is raised.
+        // Raise only once, because a value set with ALTER SYSTEM stays lower however often it is raised.
         if (!isRaised && hasRaised(deadline)) {
             isRaised = true;
             return true;
@@ -82,8 +86,9 @@ final class StartSettings {
     }
 
     /**
-     * Only where the server has never come up with these libraries: else each was installed, and has to be again before this node may take over. As
-     * long as one is passed over, that stays so, and each start looks for it anew.
+     * Omits a missing library from the next attempt, but only if the server has never started with these libraries.
+     * Otherwise each of them was once installed, and must be installed again before this node may take over. While a
+     * library is omitted, the settings do not count as started with, so each start checks for it again.
      */
     private boolean passesOverLibrary(String words, Deadline deadline) throws IOException, InterruptedException {
         Matcher missing = MISSING.matcher(words);
@@ -100,7 +105,7 @@ final class StartSettings {
             String kept = Stream.of(asked.split(","))
                     .filter(library -> !library.replaceAll("[\\s\"]|.*/", "").equals(missing.group(1)))
                     .collect(Collectors.joining(","));
-            // Another file may be missing, such as one that a library needs.
+            // The missing file may be something else, such as a dependency of a library.
             boolean isPassedOver = !kept.equals(asked);
             libraries = isPassedOver ? Optional.of(kept) : libraries;
             return isPassedOver;
@@ -109,7 +114,7 @@ final class StartSettings {
         }
     }
 
-    /** As the settings of all nodes name them. */
+    /** Returns the preloaded libraries as set in the cluster-wide parameters. */
     private static String preloaded(String settings) {
         return ConfigText.lines(settings).stream()
                 .filter(line -> ConfigText.nameIn(line).equals(Optional.of(PreloadedLibraries.AT_START)))
@@ -123,7 +128,7 @@ final class StartSettings {
             boolean hasFloors = new ForeignSettings(on).raiseForStart(deadline);
             return new RequiredMinimums(on).raise(deadline) || hasFloors;
         } catch (OperationFailed unreadable) {
-            // Then the server could not read its configuration either.
+            // In that case the server could not read its configuration either.
             return false;
         }
     }
@@ -138,13 +143,16 @@ final class StartSettings {
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("reason", reason)
                     .log(
-                            "started with version {} of the cluster's settings, because it did not start with version {}",
+                            "started PostgreSQL with version {} of the cluster-wide settings, because it did not start with version {}",
                             SettingsText.versionIn(used),
                             SettingsText.versionIn(givenUp.get()));
         }
     }
 
-    /** The settings were not to blame: it did not start without them either. */
+    /**
+     * Restores the new settings after the last attempt has failed. They were not the cause, because the server did not
+     * start without them either.
+     */
     void failed() throws IOException {
         if (givenUp.isPresent()) {
             on.shared().put(givenUp.get());

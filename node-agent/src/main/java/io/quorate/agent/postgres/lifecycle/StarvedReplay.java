@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replay of a standby that was started with less than its primary has now, of {@code max_connections} and its kin. PostgreSQL pauses it;
- * the standby goes on acknowledging, and cannot take over until it has been started again.
+ * Handles the paused replay of a standby that was started with lower values of {@code max_connections} and related
+ * parameters than its primary now has. The standby continues to acknowledge commits, but cannot take over until it has
+ * been restarted.
  */
 public final class StarvedReplay {
     private static final Logger LOG = LoggerFactory.getLogger(StarvedReplay.class);
@@ -27,8 +28,8 @@ public final class StarvedReplay {
     }
 
     /**
-     * The settings that it waits for, with what the primary has. Empty when it goes on, when somebody has paused it, and when no server
-     * answers. Blocks.
+     * Returns the parameters that replay is waiting for, with the primary's values. The map is empty if replay is
+     * running, if an operator paused it, or if the server does not respond. This method blocks.
      */
     public Map<String, String> lacking(Duration limit) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(limit);
@@ -43,16 +44,19 @@ public final class StarvedReplay {
         }
     }
 
-    /** Lets a replay go on that lacks these: PostgreSQL ends upon that, and has enough when it is started again. Blocks. */
+    /**
+     * Resumes a replay that is paused for these parameters. PostgreSQL then shuts down, and gets sufficient values at
+     * its next start. This method blocks.
+     */
     public void end(Map<String, String> lacking, Duration limit) {
         LOG.atWarn()
                 .addKeyValue("node", on.settings().node())
                 .addKeyValue("lacking", lacking)
-                .log("PostgreSQL has to start again: its replay waits, because the primary has more of these settings");
+                .log("PostgreSQL must be restarted: WAL replay is paused because these parameters are higher on the primary");
         try (ServerSession session = on.sessions().open(Deadline.in(limit))) {
             session.execute("SELECT pg_wal_replay_resume()");
         } catch (SQLException e) {
-            LOG.atDebug().log("the server ended before it answered: {}", e.getMessage());
+            LOG.atDebug().log("the server exited before it responded: {}", e.getMessage());
         }
     }
 }

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Those for whose end a stop of the server waits before it shuts the data down. */
+/** Tracks the sessions that must exit before a stopping server can write its shutdown checkpoint. */
 final class StoppingSessions {
     /** How long the remaining processes may neither exit nor work. Dropping temporary tables and removing files count as work. */
     private static final Duration EXIT_STALL_LIMIT = Duration.ofSeconds(3);
@@ -26,7 +26,7 @@ final class StoppingSessions {
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final Duration ONE_ANSWER = Duration.ofSeconds(1);
 
-    /** They go on until the data are shut down, or longer. */
+    /** Matches the processes that keep running until the shutdown checkpoint or longer. */
     private static final Pattern OTHERS =
             Pattern.compile(": (checkpointer|archiver|walsender|io worker|logger|stats collector)( .*)?$");
 
@@ -43,7 +43,10 @@ final class StoppingSessions {
         this.known = known;
     }
 
-    /** Before the stop: later nobody says any more what they do. */
+    /**
+     * Records the current sessions. Must be called before the stop, because pg_stat_activity cannot be queried
+     * afterwards.
+     */
     static StoppingSessions of(ServerContext on, Deadline deadline) {
         Map<Long, String> known = new HashMap<>();
         try (ServerSession session = on.sessions().open(deadline.atMost(ONE_ANSWER))) {
@@ -52,15 +55,15 @@ final class StoppingSessions {
                 row.get(0).ifPresent(pid -> known.put(Long.valueOf(pid), SessionText.of(row)));
             }
         } catch (SQLException silent) {
-            // Their own titles say something as well.
+            // The process titles are used as descriptions instead.
             known.clear();
         }
         return new StoppingSessions(on, known);
     }
 
     /**
-     * Returns what extends the time limit of the whole shutdown: processes that exit or do I/O. Computation alone does not, because a function
-     * that never checks for interrupts computes forever.
+     * Returns the progress that extends the time limit of the whole shutdown: processes that exit or do I/O.
+     * Computation alone does not count, because a function that never checks for interrupts computes forever.
      */
     Progress progress() {
         Progress exits = () -> Optional.of(left);
@@ -71,7 +74,10 @@ final class StoppingSessions {
         return work.or(() -> Optional.of(changes));
     }
 
-    /** Returns a sample, because there may be thousands and the shutdown is held up by the last few. */
+    /**
+     * Returns a sample of the remaining processes, because there may be thousands and the shutdown is held up by the
+     * last few.
+     */
     private List<Long> remaining() {
         return left.stream().sorted().limit(MOST_MEASURED).toList();
     }
@@ -96,7 +102,7 @@ final class StoppingSessions {
         return patience.hasPassed();
     }
 
-    /** For people; empty when everybody has left. */
+    /** Returns a clause that names the remaining sessions, or an empty string if all have exited. */
     String whoStays() {
         return left.isEmpty()
                 ? ""

@@ -12,19 +12,20 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Sessions that would not end if they were told to. PostgreSQL names what a process of its own waits for, and wakes it up from that. One that sleeps
- * while there is no such name is in somebody else's call: it reads a pipe, or runs a function in another language. Only what burns the
- * processor there is not found.
+ * Finds sessions that would not exit if they were terminated. PostgreSQL reports a wait event for each of its own
+ * waits, and can interrupt those. A process that sleeps without a wait event is inside foreign code: it reads a pipe,
+ * or runs a function in another language. Only foreign code that keeps using the CPU is not detected.
  */
 public final class UnendingSessions {
-    /** Reads and writes of files sleep as well, for moments. */
+    /** How long a process must sleep to count as stuck. File reads and writes also sleep, but only briefly. */
     private static final Duration LONGEST_SLEEP = Duration.ofSeconds(1);
 
     private static final Duration POLL = Duration.ofMillis(20);
 
     /**
-     * Whoever runs statements of users. PostgreSQL's own processes, and those of extensions, take naps without a name, from which a signal wakes
-     * them: the checkpointer of version 13 between two writes, pg_cron's launcher while a job runs.
+     * Selects the processes without a wait event that run user statements. PostgreSQL's own processes and those of
+     * extensions also sleep without a wait event, but a signal wakes them: for example the checkpointer of PostgreSQL
+     * 13 between two writes, or pg_cron's launcher while a job runs.
      */
     private static final String WITHOUT_A_NAME = "SELECT " + SessionText.COLUMNS + " FROM pg_stat_activity"
             + " WHERE wait_event IS NULL AND pid <> pg_backend_pid()"
@@ -36,7 +37,7 @@ public final class UnendingSessions {
         this.on = on;
     }
 
-    /** Takes no longer than a look, unless there is a suspicion. */
+    /** Returns descriptions of the stuck sessions. Takes only one query unless a session is suspected. */
     public List<String> find(Deadline deadline) throws SQLException, InterruptedException {
         try (ServerSession session = on.sessions().open(deadline)) {
             Map<Long, String> asleep = asleep(session);
@@ -63,7 +64,10 @@ public final class UnendingSessions {
         return found;
     }
 
-    /** One that waits for a program of its own ends with that: the signal goes to both. */
+    /**
+     * Returns true if the process is asleep and has no children. A process that waits for its own child exits with it,
+     * because the signal goes to both.
+     */
     private static boolean isAsleep(long pid) {
         boolean sleeps = ProcessStatus.of(pid).filter(ProcessStatus::isAsleep).isPresent();
         return sleeps

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A start that ended, and said why where the agent does not read it: in the files of PostgreSQL's collector, in the system's log, or in
- * another language. What helps depends on the reason (its data, a slot, a setting), so it is repeated with its words for the agent. For one
- * start with all its attempts.
+ * Repeats a failed start with logging that the agent can read. The first attempt may have logged its error to the
+ * logging collector's files, to the system log, or in another language. The remedy depends on the cause (the data, a
+ * slot or a setting), so the agent needs the message. An instance is used for one start with all its attempts.
  */
 final class UnheardStart {
     private static final Logger LOG = LoggerFactory.getLogger(UnheardStart.class);
@@ -23,18 +23,24 @@ final class UnheardStart {
         this.on = on;
     }
 
-    /** The attempt that comes next, or goes on, speaks to the agent. */
+    /** Returns true if the next or current attempt is a repetition that logs in a form that the agent can read. */
     boolean isRepeated() {
         return isRepeated;
     }
 
-    /** After an attempt has ended. The one after a repeated one is as configured again. */
+    /**
+     * Decides after a failed attempt whether to repeat it. The attempt after a repetition uses the configured logging
+     * again.
+     */
     boolean isToBeRepeated(Deadline deadline) throws InterruptedException {
         isRepeated = !isRepeated && !deadline.hasPassed() && !on.programs().isLogPlain(deadline);
         return isRepeated;
     }
 
-    /** What kept it down has passed by itself: it is left as it runs. */
+    /**
+     * Records a successful start. If a repetition succeeded, the cause was temporary, and the server is left running
+     * with the changed logging.
+     */
     void succeeded() {
         if (isRepeated) {
             LOG.atWarn()
@@ -48,9 +54,7 @@ final class UnheardStart {
                         TOPIC,
                         ProblemCode.SERVER_LOG_REDIRECTED,
                         isRepeated
-                                ? List.of("PostgreSQL logs to " + on.files().log()
-                                        + ", in English, until it is restarted:"
-                                        + " the start before ended without a reason that could be read")
+                                ? List.of("PostgreSQL logs to " + on.files().log() + ", in English, until it is restarted, because" + " the previous start failed without an error message that the agent could read")
                                 : List.of());
     }
 }

@@ -12,10 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Points a standby that refuses the agent at its upstream: what cures it, such as a role that may log in again, comes by WAL.
+ * Points a standby that rejects the agent's connections at its upstream, because the fix, such as a role that may log
+ * in again, arrives through WAL.
  *
- * <p>Nobody can look whether its own WAL fits there; PostgreSQL does not stream where it does not. So it streams as a copy, whose acknowledgements
- * count for nothing, and lets no client in. When the agent gets in again it finds clients shut out, and follows in the usual way (rule N50).
+ * <p>The agent cannot check whether the standby's WAL matches the upstream's history, but PostgreSQL does not stream if
+ * it does not. The standby therefore streams under the clone name, whose acknowledgements do not count, and rejects
+ * clients. When the agent can connect again, it finds that clients are rejected, and follows the upstream in the usual
+ * way (rule N50).
  */
 final class UnseenFollow {
     private static final Logger LOG = LoggerFactory.getLogger(UnseenFollow.class);
@@ -30,7 +33,7 @@ final class UnseenFollow {
         ControlData control = on.programs().controlData(on.files().data(), deadline);
         if (!control.isInRecovery()) {
             throw new OperationFailed(
-                    "the server refuses the agent, and its control file does not say that it is in recovery");
+                    "the server rejects the agent's connection, and its control file does not show that it is in recovery");
         }
         on.history().removeOrphans(control.checkpoint().timeline());
         ManagedFiles managed = new ManagedFiles(on);
@@ -45,11 +48,14 @@ final class UnseenFollow {
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("upstream", upstream.node())
                     .log(
-                            "a standby that refuses the agent was pointed at its upstream, and lets no client in meanwhile");
+                            "pointed a standby that rejects the agent's connection at its upstream; it rejects clients in the meantime");
         }
     }
 
-    /** Only what the server has been told counts as told. */
+    /**
+     * Reloads the server. If that fails, the upstream is removed from the file again, so that the file does not show a
+     * change that the server never received.
+     */
     private void reload(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         try {
             on.programs().reload(deadline);

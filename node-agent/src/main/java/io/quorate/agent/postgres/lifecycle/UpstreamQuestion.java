@@ -27,11 +27,14 @@ import java.util.Optional;
 import org.postgresql.copy.CopyDual;
 
 /**
- * Asks an upstream what the receiver of this standby would ask it (manual, section 55.4): for the history of its timeline, then for the
- * segment in which this standby's WAL ends. What is refused, is refused to the receiver, too.
+ * Diagnoses replication by sending an upstream the requests that this standby's WAL receiver would send (PostgreSQL
+ * manual, section 55.4): first for the history of its timeline, then for the segment in which this standby's WAL ends.
+ * Any rejection applies to the WAL receiver too.
  */
 public final class UpstreamQuestion {
-    /** errcode_for_file_access (walsender.c, WalSndSegmentOpen): the segment is not there any more. */
+    /**
+     * The SQLSTATE for a WAL segment that has been removed (errcode_for_file_access in walsender.c, WalSndSegmentOpen).
+     */
     private static final String UNDEFINED_FILE = "58P01";
 
     private final ServerContext on;
@@ -53,7 +56,8 @@ public final class UpstreamQuestion {
             look = SessionLook.of(own);
             segmentBytes = WalSegments.bytes(own);
         }
-        // Before the upstream's: what it has told this standby it has itself.
+        // Read this position before the upstream's, so that the upstream certainly has everything that it has sent to
+        // this standby.
         WalPosition end = position();
         boolean hasUnreplayedWal = look.replayLsn().filter(end.lsn()::isAfter).isPresent();
         Optional<UpstreamAnswer> busy = whileBusy(look, end);
@@ -67,12 +71,17 @@ public final class UpstreamQuestion {
         }
     }
 
-    /** Asks, and returns where the record begins if the verdict is {@link Verdict#INCOMPLETE_RECORD}. */
+    /**
+     * Queries the upstream, and returns where the record begins if the verdict is {@link Verdict#INCOMPLETE_RECORD}.
+     */
     public Optional<WalPosition> blockingRecord() throws IOException, SQLException, OperationFailed {
         return ask().verdict() == Verdict.INCOMPLETE_RECORD ? incompleteRecord : Optional.empty();
     }
 
-    /** Returns whether the last answer found a {@link CrossingRecord}, which no amount of WAL from the upstream gets the standby past. */
+    /**
+     * Returns true if the last query found a {@link CrossingRecord}, which the standby cannot get past with any WAL
+     * from the upstream.
+     */
     public boolean crossesSegments() {
         return crossesSegments;
     }
@@ -95,20 +104,19 @@ public final class UpstreamQuestion {
     }
 
     private String foreignSystem(String system) {
-        return upstream.host() + ":" + upstream.port() + " is no server of this cluster: its system identifier is "
-                + system;
+        return upstream.host() + ":" + upstream.port() + " is not a server of this cluster: its system identifier is " + system;
     }
 
     /** Explains why a standby that is still replaying, or has paused, does not stream. */
     private Optional<UpstreamAnswer> whileBusy(SessionLook look, WalPosition end) {
         if (look.isReplayPaused()) {
             return Optional.of(
-                    answer(end, Verdict.NOT_KNOWN, "its replay is paused: SELECT pg_wal_replay_resume() on it"));
+                    answer(end, Verdict.NOT_KNOWN, "WAL replay is paused on the standby; run SELECT pg_wal_replay_resume() there"));
         }
         return look.isLocalReplayFinished()
                 ? Optional.empty()
                 : Optional.of(answer(
-                        end, Verdict.NOT_KNOWN, "it asks for more when it has replayed the WAL that it holds already"));
+                        end, Verdict.NOT_KNOWN, "the standby requests more WAL only after it has replayed its local WAL"));
     }
 
     private WalPosition position() throws SQLException {
@@ -135,7 +143,7 @@ public final class UpstreamQuestion {
             incompleteRecord = Optional.of(fork);
             crossesSegments = new WalFiles(on.files().wal(), segmentBytes).isIncompleteAcrossSegments(fork, end);
             return crossesSegments || end.lsn().isAfter(theirEnd.lsn())
-                    ? answer(end, Verdict.INCOMPLETE_RECORD, "its WAL ends in an incomplete record at " + fork.lsn())
+                    ? answer(end, Verdict.INCOMPLETE_RECORD, "the standby's WAL ends in an incomplete record at " + fork.lsn())
                     : askForWal(end, fork.lsn(), theirs, theirEnd, segmentBytes);
         }
         if (divergence.isPresent() || !theirs.includes(end.timeline())) {
@@ -166,12 +174,7 @@ public final class UpstreamQuestion {
         return answer(
                 end,
                 Verdict.DIVERGED,
-                "its WAL ends at " + end.lsn() + " of timeline " + end.timeline() + ", where that of "
-                        + upstream.node() + " never was"
-                        + divergence
-                                .map(Divergence::fork)
-                                .map(fork -> ": they part at " + fork.lsn() + " of timeline " + fork.timeline())
-                                .orElse(""));
+                "the standby's WAL ends at " + end.lsn() + " on timeline " + end.timeline() + ", which is not in the timeline history of " + upstream.node() + divergence.map(Divergence::fork).map(fork -> ": they diverged at " + fork.lsn() + " on timeline " + fork.timeline()).orElse(""));
     }
 
     /** Requests the segment that contains {@code next}, where the standby has to continue. */
@@ -187,7 +190,10 @@ public final class UpstreamQuestion {
                 : answerWithSlot(end, from);
     }
 
-    /** Without the slot: what is wrong with that is another thing. */
+    /**
+     * Returns the upstream's error if the requested WAL has been removed. No replication slot is used, because slot
+     * problems are diagnosed separately.
+     */
     private Optional<SQLException> refusalOfRemoved(String command) throws SQLException, OperationFailed {
         try (ServerSession session = open()) {
             byte[] unused = session.stream(command).readFromCopy();
@@ -207,8 +213,7 @@ public final class UpstreamQuestion {
             return answer(
                     end,
                     Verdict.READY,
-                    upstream.node() + " would send it what follows; the log of PostgreSQL on this node, "
-                            + on.files().log() + ", says why it is not received");
+                    upstream.node() + " is able to send the required WAL; the server log on this node, " + on.files().log() + ", shows why it is not received");
         } catch (SQLException refusal) {
             return answer(end, Verdict.FITS, UpstreamRefusal.words(upstream, refusal));
         }
@@ -222,7 +227,7 @@ public final class UpstreamQuestion {
         return on.sessions().openUpstreamReplication(upstream, on.secrets().replicationPassword(), deadline);
     }
 
-    /** Without its file only the ancestors are not known. */
+    /** Returns this standby's timeline history. If the history file is missing, only the ancestors are unknown. */
     private TimelineHistory ours(Timeline timeline) throws IOException {
         try {
             return timeline.number() == 1

@@ -16,7 +16,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Points a running standby at an upstream. How it is cut off one: {@link ReceiverCut}. */
+/** Points a running standby at an upstream. {@link ReceiverCut} disconnects it from one. */
 public final class UpstreamSwitch {
     private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
     private static final Duration AFTER_RESTART = Duration.ofSeconds(10);
@@ -27,7 +27,10 @@ public final class UpstreamSwitch {
         this.on = on;
     }
 
-    /** Returns when the server has read its new upstream, not when it streams. Restarts a standby that has a {@link CrossingRecord}. */
+    /**
+     * Returns when the server has loaded its new upstream, which may be before it streams. Restarts a standby that has
+     * a {@link CrossingRecord}.
+     */
     public void follow(Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         try {
@@ -43,14 +46,17 @@ public final class UpstreamSwitch {
         }
     }
 
-    /** Leaves the upstream unchanged if the returned record exists. */
+    /**
+     * Points the standby at the upstream, unless a crossing record blocks it. The upstream is unchanged if the returned
+     * record exists.
+     */
     private CrossingRecord followUnlessBlocked(Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         try (ServerSession session = on.sessions().openQuickly(deadline)) {
             SessionLook look = requireStandby(session);
             if (isPointedAt(look, upstream)) {
-                // A promise is told after the upstream was removed, and none is written against it: what was told
-                // allows this one.
+                // A promise is reported only after the upstream was removed, and no upstream is configured in violation
+                // of one. So every reported promise allows this upstream.
                 on.live().promise().replaceGarbled(upstream.epoch());
             }
             on.live().promise().requireAllowed(upstream);
@@ -67,10 +73,10 @@ public final class UpstreamSwitch {
             hasChanged |= on.live().writeStandbys(SyncList.blocked());
             ClientAdmission admission = new ClientAdmission(on);
             try {
-                // With the same reload: whoever sees that it streams gets in.
+                // Use the same reload, so that a client that sees the standby streaming can also connect.
                 hasChanged |= admission.write(look);
             } finally {
-                // Also where the lines for clients cannot be read: writes may wait for this standby.
+                // Reload even if the pg_hba.conf rules cannot be read, because writes may be waiting for this standby.
                 if (hasChanged || !isInForce(look, upstream)) {
                     on.live().reload(session, deadline);
                 }
@@ -93,7 +99,7 @@ public final class UpstreamSwitch {
     static SessionLook requireStandby(ServerSession session) throws SQLException, OperationFailed {
         SessionLook look = SessionLook.of(session);
         if (!look.isInRecovery()) {
-            throw new OperationFailed("the server is not in recovery: it has no upstream to change");
+            throw new OperationFailed("the server is not in recovery, so it has no upstream to change");
         }
         return look;
     }

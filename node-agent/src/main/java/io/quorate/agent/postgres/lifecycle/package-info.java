@@ -1,4 +1,6 @@
-/** A server starts, follows, is promoted, lets clients in and stops. */
+/**
+ * Implements the life cycle of a server: starting, following an upstream, promotion, accepting clients, and stopping.
+ */
 @NullMarked
 package io.quorate.agent.postgres.lifecycle;
 

@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
 
-/** Has a running server read the user's files again. */
+/** Makes a running server reload the user's configuration files. */
 final class ConfigurationReload {
     private final ServerContext on;
 
@@ -34,7 +34,7 @@ final class ConfigurationReload {
         List<String> mistakes = SettingMistakes.of(session);
         if (!mistakes.isEmpty()) {
             throw new OperationFailed(
-                    "PostgreSQL has left out what it cannot take over: " + String.join("; ", mistakes));
+                    "PostgreSQL ignored invalid settings during the reload: " + String.join("; ", mistakes));
         }
         return new PendingRestarts(on.programs(), on.files()).of(session, deadline);
     }

@@ -63,7 +63,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The PostgreSQL on this machine, reached by its programs, its files and a private socket. */
+/** Controls the PostgreSQL server on this machine through its programs, its files and a private socket. */
 public final class LocalPostgresServer implements PostgresServer, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalPostgresServer.class);
 
@@ -73,12 +73,16 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     private final CommitWaits waits;
     private final Checkpoints checkpoints;
 
-    /** No program of an earlier agent, or of an earlier operation, can be left. */
+    /** True once it is certain that no program of an earlier agent or an earlier operation is still running. */
     private volatile boolean isNoProgramLeft;
 
     private volatile boolean isHolder;
 
-    /** @param own whose data these are; the processes are to know it, too */
+    /**
+     * Creates the adapter for this node's server.
+     *
+     * @param own the ownership of the data directory; {@code processes} must use the same instance
+     */
     public LocalPostgresServer(ServerConfig settings, ServerAccount account, ServerProcesses processes, OwnData own) {
         this(settings, account, processes, own, UnfinishedRejoin.Hook.NONE);
     }
@@ -107,10 +111,10 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     /**
-     * What people watch of this server. Blocks, at most until the limit, rounded up to a second; neither a look nor an operation waits
-     * for it. Callable from any thread.
+     * Returns the server's statistics for monitoring. Blocks at most until the limit, rounded up to a second. Neither
+     * observations nor operations wait for this call, and any thread may make it.
      *
-     * @throws IOException when the server does not answer; the message is for people
+     * @throws IOException if the server does not respond; the message is meant for the operator
      */
     public ServerFigures figures(Duration limit) throws IOException {
         return new ServerCheckup(on).ask(limit);
@@ -174,7 +178,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attempt("start", deadline, limit -> {
             own.take();
             endLeftOverOnce(limit);
-            boolean mayBeRecorded = isHolder; // before the identifier: belongTo writes them the other way round
+            boolean mayBeRecorded = isHolder; // Read this before the system identifier, because belongTo writes them in the opposite order.
             UpgradePlaces.settleAll(on, own.clusters(), mayBeRecorded);
             FinalArchiveMark.record(on);
             return new ServerStart(on).run(limit);
@@ -191,7 +195,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<WalPosition> cutReceiver(Epoch promised, Duration deadline) {
-        return attempt("cut receiver", deadline, limit -> {
+        return attempt("stop the WAL receiver", deadline, limit -> {
             endLeftOverOnce(limit);
             return new ReceiverCut(on).run(promised, limit);
         });
@@ -215,7 +219,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<Lsn> applySync(Epoch epoch, SyncSet set, Duration deadline) {
         return attempt("apply " + set, deadline, limit -> {
-            // A new one: a kept session may have read the files later than the postmaster.
+            // Open a new session, because the spare session may have read the files later than the postmaster.
             try (ServerSession session = on.sessions().open(limit)) {
                 return waits.apply(session, epoch, set, limit);
             }
@@ -230,12 +234,12 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<Void> admitClients(Duration deadline) {
-        return inSession("admit clients", deadline, new ClientAdmission(on)::admit);
+        return inSession("accept client connections", deadline, new ClientAdmission(on)::admit);
     }
 
     @Override
     public ActionResult<Void> keepSlots(Set<NodeId> standbys, Duration deadline) {
-        return inSession("keep slots", deadline, (session, limit) -> StandbySlots.keep(session, standbys, limit));
+        return inSession("synchronize replication slots", deadline, (session, limit) -> StandbySlots.keep(session, standbys, limit));
     }
 
     @Override
@@ -259,7 +263,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public ActionResult<List<String>> unendingSessions(Duration deadline) {
-        return attempt("look for sessions that do not end", deadline, new UnendingSessions(on)::find);
+        return attempt("find uninterruptible sessions", deadline, new UnendingSessions(on)::find);
     }
 
     @Override
@@ -308,7 +312,10 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         });
     }
 
-    /** For operations that are frequent, or urgent: a look at all processes is enough until a program has been started again. */
+    /**
+     * Kills leftover programs at most once, for frequent or urgent operations. One scan of all processes is enough
+     * until another program is started.
+     */
     private void endLeftOverOnce(Deadline deadline) throws IOException, InterruptedException {
         if (!isNoProgramLeft) {
             endLeftOverPrograms(deadline);
@@ -323,8 +330,9 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     /**
-     * An agent that was killed may have left programs that still change the data directory. Before it is touched, and before a position
-     * is told, they are gone. Not while an operation is under way: its own programs are of the same kind.
+     * Kills programs that a killed agent may have left behind and that could still change the data directory. They must
+     * be gone before the directory is touched and before a WAL position is reported. Must not be called during an
+     * operation, whose own programs would be killed too.
      */
     private void endLeftOverPrograms(Deadline deadline) throws IOException, InterruptedException {
         List<Long> ended = on.programs().endLeftOver(deadline);
@@ -332,7 +340,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             Path data = on.files().data();
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
-                    .log("ended programs that an earlier agent had left working on {}: processes {}", data, ended);
+                    .log("killed programs that an earlier agent had left running on {}: processes {}", data, ended);
         }
     }
 
@@ -349,12 +357,12 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             LOG.atError()
                     .addKeyValue("node", on.settings().node())
                     .setCause(e)
-                    .log("the standing fence cannot be restored in {}", data);
+                    .log("could not restore the standing fence in {}", data);
         }
         return isNoneLeft;
     }
 
-    /** Ends the sessions and threads of this object; the server goes on. */
+    /** Closes the sessions and stops the threads of this object. The server keeps running. */
     @Override
     public void close() {
         observer.close();
@@ -379,7 +387,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return Attempts.settle(operation, deadline, limit -> ActionResult.done(step.run(limit)));
     }
 
-    /** An operation without a value. */
+    /** An operation that returns no value. */
     @FunctionalInterface
     private interface VoidStep {
         void run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException;

@@ -10,7 +10,7 @@ import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
-/** What the files tell, whatever the server does. */
+/** The facts that the files of the data directory show, regardless of the server's state. */
 record DirectoryFacts(
         DataDirectory dataDirectory,
         Optional<Long> systemIdentifier,
@@ -18,7 +18,7 @@ record DirectoryFacts(
         boolean fenceStands,
         String version) {
 
-    /** Those of the last look that has ended. */
+    /** Returns the facts from the last completed observation. */
     static DirectoryFacts of(ServerObservation known) {
         return new DirectoryFacts(
                 known.dataDirectory(),
@@ -28,13 +28,13 @@ record DirectoryFacts(
                 known.version());
     }
 
-    /** See {@link ServerObservation#repeating}. */
+    /** Returns an observation that repeats the last known server state. See {@link ServerObservation#repeating}. */
     ServerObservation stale(ServerObservation known, boolean admitsClients) {
         return with(known.process(), known.postmaster(), known.position(), known.receiver())
                 .repeating(known, admitsClients);
     }
 
-    /** Nothing is known but this. */
+    /** Returns an observation with these values only, and defaults for everything else. */
     ServerObservation with(
             ServerProcess process, Optional<Long> postmaster, Optional<WalPosition> position, ReceiverState receiver) {
         return with(process, postmaster, position, receiver, Epoch.NONE, false, false);

@@ -11,7 +11,10 @@ import java.nio.file.Files;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A server that an agent of an earlier version has started does not know the agents' own role: it is told once. */
+/**
+ * Adds the agents' own role to pg_hba.conf and pg_ident.conf, once, on a server that an earlier agent version started
+ * without it.
+ */
 final class EntryLines {
     private static final Logger LOG = LoggerFactory.getLogger(EntryLines.class);
 
@@ -23,7 +26,7 @@ final class EntryLines {
         this.on = on;
     }
 
-    /** While a server runs. Whoever cannot be told of that now is told at the next look. */
+    /** Updates the files of a running server and reloads it. If that fails, it is retried at the next observation. */
     void bringUpToDate(Deadline deadline) throws IOException, InterruptedException {
         if (areKnown) {
             return;
@@ -33,7 +36,7 @@ final class EntryLines {
         if (isOurs && (isUntold || !isRoleIn(Files.readAllBytes(on.files().ident())))) {
             isUntold = true;
             try {
-                // First the lines that keep everybody else from that role.
+                // First write the pg_hba.conf rules that keep other clients from using the role.
                 boolean areLinesNew = on.live().refreshAdmission();
                 boolean areMapsNew = new ManagedFiles(on).writeIdent();
                 on.programs().reload(deadline);
@@ -41,7 +44,7 @@ final class EntryLines {
                         .addKeyValue("node", on.settings().node())
                         .addKeyValue("pg_ident", areMapsNew)
                         .addKeyValue("pg_hba", areLinesNew)
-                        .log("a server that an earlier version has started was told of the agents' own role");
+                        .log("added the agents' own role to the authentication files of a server that an earlier agent version started");
             } catch (OperationFailed e) {
                 return;
             }

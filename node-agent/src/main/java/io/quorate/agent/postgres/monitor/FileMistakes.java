@@ -15,15 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What stands in the files of settings and clients, and a running server goes on without: it shows only at the next start, or when clients are
- * let in anew, which may be a failover. Used by one thread.
+ * Reports errors in the configuration files and pg_hba.conf rules that a running server ignores. They would otherwise
+ * appear only at the next start, or when the server next accepts clients, which may be during a failover. Only one
+ * thread may use an instance.
  */
 public final class FileMistakes {
     private static final Logger LOG = LoggerFactory.getLogger(FileMistakes.class);
-    static final String TOPIC = "mistakes in files";
+    static final String TOPIC = "errors in configuration files";
 
     private final ServerContext on;
-    /** The user's lines for clients that were tried last, and what came of it. */
+    /** The user's pg_hba.conf rules that were last validated and, below, the errors found in them. */
     private String tried = "";
 
     private List<String> ofTried = List.of();
@@ -35,7 +36,7 @@ public final class FileMistakes {
     public void look(ServerSession session) throws IOException, SQLException {
         List<String> mistakes = new ArrayList<>(SettingMistakes.of(session).stream()
                 .map(mistake ->
-                        mistake + ": PostgreSQL goes on without it, and would not start again; correct that line")
+                        mistake + ": PostgreSQL keeps running without this line, but would fail to restart; correct the line")
                 .toList());
         mistakes.addAll(ofClientLines(session));
         on.problems().report(TOPIC, ProblemCode.CONFIGURATION_INVALID, mistakes);
@@ -54,7 +55,7 @@ public final class FileMistakes {
                         .problems(session, List.of(RawText.readable(lines).split("\n", -1)));
                 tried = lines;
             } catch (OperationFailed busy) {
-                LOG.atDebug().log("the next look tries the lines for clients again: {}", busy.getMessage());
+                LOG.atDebug().log("could not validate the pg_hba.conf rules; retrying at the next check: {}", busy.getMessage());
             }
         }
         return told();
@@ -67,6 +68,6 @@ public final class FileMistakes {
     }
 
     private static String consequence(String mistake) {
-        return mistake + ": no client gets in after the next start or change of the primary; correct that line";
+        return mistake + ": no client can connect after the next restart or change of primary; correct the line";
     }
 }

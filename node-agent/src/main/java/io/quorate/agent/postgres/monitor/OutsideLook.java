@@ -13,14 +13,16 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * A server that answers and lets the agent not in, seen by what it and the agent have written.
+ * Observes a server that responds but rejects the agent's connections, using the files that the server and the agent
+ * have written.
  *
- * <p>That it is a primary rests on its control file. PostgreSQL writes there that it is in production right after it has let the first session
- * write, and that it is in recovery before it lets anybody in; a running server never goes back into recovery. The timeline stands
- * there from the end of recovery on (CreateEndOfRecoveryRecord). While that cannot be read, what it said of the same postmaster holds.
+ * <p>The control file shows whether the server is a primary. PostgreSQL records "in production" there right after it
+ * allows the first session to write, and records that it is in recovery before it accepts any connection. A running
+ * server never returns to recovery. The control file contains the timeline from the end of recovery onward
+ * (CreateEndOfRecoveryRecord). While the file cannot be read, the last result for the same postmaster applies.
  *
- * <p>Epoch, upstream and admission are what the agent has last told the server in its files: each start writes them anew, and each change is
- * followed by a reload.
+ * <p>The epoch, the upstream and whether clients are accepted come from the configuration files that the agent last
+ * wrote. Each start rewrites them, and each change is followed by a reload.
  */
 final class OutsideLook {
     private final ServerContext on;

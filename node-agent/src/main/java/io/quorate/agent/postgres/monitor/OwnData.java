@@ -25,9 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the cluster's data from any other that stand in their place: these have the standing fence, or a server that an agent of this node has
- * started, or are the very directory that the node has always had. A fence that is missing is no consent: only {@code detach-data} gives data
- * back. All else is somebody else's, and nothing of it is ended, started, fenced, changed or moved. Thread-safe.
+ * Determines whether the data directory holds the cluster's data or foreign data. The cluster's data has the standing
+ * fence, or a server that this node's agent started, or is in the same directory that the node has always used. A
+ * missing fence does not release the data: only {@code detach-data} does. Everything else is foreign, and is never
+ * killed, started, fenced, changed or moved. This class is thread-safe.
  */
 public final class OwnData {
     private static final Logger LOG = LoggerFactory.getLogger(OwnData.class);
@@ -47,7 +48,12 @@ public final class OwnData {
     private String told = "";
     private boolean isLossTold;
 
-    /** @param whoeverRuns in the directory that has the name now, looked for anew each time */
+    /**
+     * Creates an instance that has not checked the directory yet.
+     *
+     * @param whoeverRuns finds the processes in the directory that is currently at the data path, searching again on
+     *     each call
+     */
     OwnData(Path data, Path state, boolean mayAdopt, Supplier<ServerProcesses> whoeverRuns) {
         this.files = new ServerFiles(data.toAbsolutePath(), state.toAbsolutePath());
         this.fence = new StandingFence(files.data());
@@ -61,23 +67,24 @@ public final class OwnData {
     }
 
     /**
-     * Has looked once: who ends servers may be asked to before anybody else looks.
+     * Creates an instance and runs the first check, because the code that kills servers may be called before any other
+     * check.
      *
-     * @param state directory of what the agent writes for PostgreSQL
-     * @param mayAdopt whether data that were there before this node's first start may become the cluster's
+     * @param state the directory with the files that the agent writes for PostgreSQL
+     * @param mayAdopt whether data that existed before this node's first start may become the cluster's data
      */
     public static OwnData in(Path data, Path state, boolean mayAdopt) {
         OwnData own = new OwnData(data, state, mayAdopt, () -> new DataDirectoryProcesses(data));
         try {
             Optional<String> unused = own.look();
         } catch (IOException | UncheckedIOException e) {
-            LOG.atWarn().setCause(e).log("whose data are in {} is not known yet", data);
+            LOG.atWarn().setCause(e).log("could not yet determine whether the data in {} belongs to the cluster", data);
             own.leaveStranger();
         }
         return own;
     }
 
-    /** Until a look can tell more, a server that no agent has started may be anybody's. */
+    /** Treats a server that no agent has started as foreign, until a check can determine more. */
     private void leaveStranger() {
         try {
             areOthers = whoeverRuns
@@ -87,38 +94,47 @@ public final class OwnData {
                     .isPresent();
             areLeftAlone = areOthers;
         } catch (UncheckedIOException e) {
-            LOG.atWarn().setCause(e).log("what runs in {} is not known yet", files.data());
+            LOG.atWarn().setCause(e).log("could not yet determine which processes are running in {}", files.data());
         }
     }
 
-    /** The log says that the cluster's data are of this database system. */
+    /** Records the cluster's system identifier, as stored in the Raft log. */
     public void belongTo(long systemIdentifier) {
         clusters = Optional.of(systemIdentifier);
     }
 
-    /** A new database system is about to be made: what was written down is of a cluster that was given up. */
+    /**
+     * Deletes the stored system identifier before a new database system is created. It belongs to a cluster that was
+     * abandoned.
+     */
     public synchronized void forgetSystem() throws IOException {
         writer.delete(files.clustersSystem());
         written = Optional.empty();
         clusters = written;
     }
 
-    /** The cluster's data were of these before: they are its own still, and to be replaced. */
+    /**
+     * Records the cluster's previous system identifiers. Data with one of them still belongs to the cluster, and is to
+     * be replaced.
+     */
     public void belongedTo(Set<Long> systems) {
         former = systems;
     }
 
-    /** Of which database system the cluster's data are; empty while that is not known. */
+    /** Returns the cluster's system identifier, or empty while it is unknown. */
     public Optional<Long> clusters() {
         return clusters;
     }
 
-    /** What stands here is the cluster's of before an upgrade. */
+    /** Returns true if the given system identifier is the one that the cluster had before an upgrade. */
     boolean isOfFormer(Optional<Long> present) {
         return present.filter(former::contains).isPresent();
     }
 
-    /** The next agent looks before it has a log. Without it that one finds out a moment later: so it is tried once. */
+    /**
+     * Stores the system identifier, because the next agent checks the data before it has read the Raft log. The write
+     * is attempted only once, because without the file that agent learns the identifier a moment later.
+     */
     private void writeDown(Optional<Long> system) {
         if (system.equals(written)) {
             return;
@@ -128,29 +144,32 @@ public final class OwnData {
             writer.makeDirectory(files.state());
             writer.write(files.clustersSystem(), Long.toUnsignedString(system.orElseThrow()) + "\n");
         } catch (IOException e) {
-            LOG.atWarn().setCause(e).log("the cluster's system identifier could not be written down");
+            LOG.atWarn().setCause(e).log("could not store the cluster's system identifier");
         }
     }
 
-    /** As it was seen last: who asks waits for no disk. Data that may be adopted are somebody else's until {@link #take}. */
+    /**
+     * Returns true if the last check found foreign data, so the caller never waits for the disk. Adoptable data counts
+     * as foreign until {@link #take} is called.
+     */
     public boolean areOthers() {
         return areOthers;
     }
 
-    /** Nor can they be taken. Likewise. */
+    /** Returns true if the last check found foreign data that cannot be adopted. */
     boolean areLeftAlone() {
         return areLeftAlone;
     }
 
     /**
-     * Looks anew.
+     * Checks the ownership of the data directory again.
      *
-     * @return whose the data are and what a person can do, when no agent may touch them
-     * @throws IOException when it cannot be told; then what was seen last holds
+     * @return a message that says whose data it is and what the operator can do, if no agent may touch it
+     * @throws IOException if the ownership cannot be determined; the previous result then still applies
      */
     synchronized Optional<String> look() throws IOException {
         Optional<Long> present = DataDirectoryLook.systemIdentifier(files);
-        // The next agent looks before it knows of the upgrade.
+        // The next agent checks the data before it knows about the upgrade.
         writeDown(isOfFormer(present) ? present : clusters);
         boolean areOwn = isNobodys() || areClusters(present);
         Optional<String> others = areOwn || mayBeAdopted(present) ? Optional.empty() : Optional.of(words(present));
@@ -163,7 +182,10 @@ public final class OwnData {
         return others;
     }
 
-    /** No database, or one that an initdb of this node's is making, which no server has ever run in. */
+    /**
+     * Returns true if there is no database, or only one that this node's initdb is creating and in which no server has
+     * ever run.
+     */
     private boolean isNobodys() throws IOException {
         return !DataDirectoryLook.isThere(files.data().resolve("PG_VERSION"))
                 || (rejoin.operation().filter(Initialisation.OPERATION::equals).isPresent()
@@ -182,25 +204,28 @@ public final class OwnData {
         if (areOfOtherSystem(present)) {
             return false;
         }
-        // Before the log has told anything, a server behind a fence may be another cluster's.
+        // Until the system identifier is known from the Raft log, a server behind a fence may belong to another
+        // cluster.
         return isFenced ? hasHadData() || running.all().isEmpty() : hasLostFence();
     }
 
-    /** Somebody has removed it, which is no consent. */
+    /**
+     * Returns true if this is the node's own directory and its fence was removed. Removing the fence does not detach
+     * the data.
+     */
     private boolean hasLostFence() throws IOException {
         boolean isLost = hasHadData() && incarnation.isOfThisDirectory();
         if (isLost && !isLossTold) {
             LOG.atWarn()
                     .log(
-                            "the fence of {} is missing, and is put back. Should this standby have been writable meanwhile, copy it"
-                                    + " anew: clusterctl reinit",
+                            "the fence in {} is missing, and will be restored. If this standby accepted writes in the meantime, rebuild it" + " with clusterctl reinit",
                             files.data());
         }
         isLossTold = isLost;
         return isLost;
     }
 
-    /** It has this node's configuration. */
+    /** Returns true if the postmaster was started with this node's generated configuration file. */
     private boolean isStartedHere(long postmaster) {
         return ProcessStatus.settledArgumentsOf(postmaster).contains("config_file=" + files.config());
     }
@@ -209,7 +234,10 @@ public final class OwnData {
         return present.isPresent() && clusters.isPresent() && !present.equals(clusters) && !isOfFormer(present);
     }
 
-    /** Only before this node's first start. Later it is a directory that was given back, or has taken the place of the cluster's. */
+    /**
+     * Returns true if the data may be adopted, which is possible only before this node's first start. After that, such
+     * a directory was either detached or has replaced the cluster's data.
+     */
     private boolean mayBeAdopted(Optional<Long> present) throws IOException {
         return mayAdopt
                 && !hasHadData()
@@ -224,9 +252,9 @@ public final class OwnData {
     }
 
     /**
-     * Before the data are started or replaced: those that may be adopted become the cluster's, by the fence.
+     * Claims the data before it is started or replaced. Adoptable data becomes the cluster's by receiving the fence.
      *
-     * @throws NotBegun when they have to be left alone
+     * @throws NotBegun if the data is foreign and must not be touched
      */
     public synchronized void take() throws IOException, NotBegun {
         Optional<String> others = look();
@@ -239,21 +267,24 @@ public final class OwnData {
         fence.restore();
         if (!whoeverRuns.get().all().isEmpty()) {
             fence.removeForGood();
-            throw new NotBegun("somebody has just started a server in " + files.data()
-                    + ": it is left alone. Should it be read-only, start it again");
+            throw new NotBegun("a server has just been started in " + files.data() + " outside Quorate, and is left untouched. If it is read-only, restart it");
         }
         areOthers = false;
     }
 
-    /** @throws NotBegun when they are not the cluster's, or not yet */
+    /**
+     * Fails unless the data belongs to the cluster.
+     *
+     * @throws NotBegun if the data is foreign, or has not been adopted yet
+     */
     public synchronized void require() throws IOException, NotBegun {
-        String reason = look().orElse("nobody has taken over the data in " + files.data() + " yet");
+        String reason = look().orElse("the data in " + files.data() + " has not been adopted yet");
         if (areOthers) {
             throw new NotBegun(reason);
         }
     }
 
-    /** For a clone, which replaces them. */
+    /** Returns the ownership check for a clone, which replaces the data. */
     public CloneRun.Claim claim() {
         return new CloneRun.Claim() {
             @Override
@@ -268,7 +299,7 @@ public final class OwnData {
         };
     }
 
-    /** Whosever it is. */
+    /** Returns true if any PostgreSQL process runs in the data directory, regardless of who started it. */
     public boolean isServerThere() {
         return !whoeverRuns.get().all().isEmpty();
     }
@@ -278,24 +309,20 @@ public final class OwnData {
         String whose;
         String way = "";
         if (areOfOtherSystem(present)) {
-            whose = "holds the database system " + Long.toUnsignedString(present.orElseThrow())
-                    + ", and this cluster's is " + Long.toUnsignedString(clusters.orElseThrow());
+            whose = "has the system identifier " + Long.toUnsignedString(present.orElseThrow()) + ", but this cluster's is " + Long.toUnsignedString(clusters.orElseThrow());
         } else if (DataDirectoryLook.isThere(files.released())) {
-            whose = "was given back";
-            way = "to have the cluster use it, stop its server and run 'quorate-agent detach-data --undo'; or ";
+            whose = "was detached from Quorate";
+            way = "to use it in the cluster again, stop its server and run 'quorate-agent detach-data --undo'; otherwise ";
         } else if (hasHadData()) {
-            whose = "has no fence of Quorate's: it was given back by an earlier release, or somebody has put it there";
+            whose = "has no Quorate fence: it was detached by an earlier Quorate version, or was placed there manually";
             way =
-                    "to have all nodes go on with it, as after a restore, found the cluster anew on it (see 'backup' in the manual); or ";
+                    "to continue with this data on all nodes, as after a restore, create the cluster again from it (see 'backup' in the manual); otherwise ";
         } else {
-            whose = "was there before Quorate";
+            whose = "existed before Quorate was set up";
             way = mayAdopt && isServerThere
-                    ? "to have the cluster use it, stop that server, and keep its service from starting it again; or "
-                    : "to have the cluster use it, do what 'quorate-agent adopt-check' says, set postgres.adopt to true and"
-                            + " start the agent again; or ";
+                    ? "to use it in the cluster, stop that server and disable the service that starts it; otherwise "
+                    : "to use it in the cluster, follow the advice of 'quorate-agent adopt-check', set postgres.adopt to true and" + " restart the agent; otherwise ";
         }
-        return "the data directory " + files.data() + " " + whose + ". It is left alone"
-                + (isServerThere ? ", and so is the server that runs there" : "") + ": " + way
-                + "name another postgres.data, or move the directory aside";
+        return "the data directory " + files.data() + " " + whose + ". It is left untouched" + (isServerThere ? ", as is the server running in it" : "") + ": " + way + "set postgres.data to another directory, or move this one away";
     }
 }

@@ -23,8 +23,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Which parameters of a running server are others than its files say, because they take effect at a start only. What was raised for this
- * start, and libraries that it had to do without, are among them, though PostgreSQL does not say so.
+ * Lists the parameters whose running value differs from the configured one, because they take effect only at server
+ * start. This includes values that were raised for this start and libraries that were omitted, although PostgreSQL does
+ * not mark those as pending.
  */
 public final class PendingRestarts {
     private static final String QUERY = "SELECT s.name, "
@@ -72,14 +73,17 @@ public final class PendingRestarts {
                 .toList();
     }
 
-    /** Has the status say it, whoever has changed them: in the settings of all nodes, in the node's own file, or by ALTER SYSTEM. */
+    /**
+     * Reports the pending restarts in the status, whether the change was made in the cluster-wide settings, in the
+     * node's own file, or with ALTER SYSTEM.
+     */
     public void tell(ServerSession session, Problems problems, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<PendingRestart> pending = of(session, deadline);
         problems.restartWaits(!pending.isEmpty());
         List<Remark> sentences = new ArrayList<>();
         for (PendingRestart setting : pending) {
-            // What keeps it from starting is told already, and a restart is no remedy for that.
+            // A library that prevents the server from starting is reported elsewhere, and a restart would not fix it.
             if (!setting.parameter().equals(PreloadedLibraries.AT_START)
                     || (PreloadedLibraries.obstaclesToStart(session).isEmpty()
                             && PreloadedLibraries.passedOver(session).isEmpty())) {

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Asks this node's server for what people watch, in a session made for each question: neither a look nor an operation waits for it.
- * Thread-safe.
+ * Queries this node's server for monitoring statistics. Each query uses its own session, so neither observations nor
+ * operations wait for it. This class is thread-safe.
  */
 public final class ServerCheckup {
-    /** An end of the WAL that is here, in recovery and out of it. */
+    /** An SQL expression for the end of the local WAL, both in recovery and on a primary. */
     private static final String END = "CASE WHEN pg_is_in_recovery()"
             + " THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_lsn() END";
 
@@ -28,7 +28,10 @@ public final class ServerCheckup {
             + " COALESCE(wal_status = 'lost', false)"
             + " FROM pg_replication_slots ORDER BY slot_name";
 
-    /** Only with archive_mode "always" a standby archives; what it failed with as a primary is of no interest then. */
+    /**
+     * Queries the archiver's state. A standby archives only with archive_mode "always"; otherwise its failures from
+     * when it was a primary are irrelevant.
+     */
     private static final String ARCHIVER = "SELECT current_setting('archive_mode') = 'always'"
             + " OR current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery(),"
             + " (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'),"
@@ -43,9 +46,9 @@ public final class ServerCheckup {
     }
 
     /**
-     * Blocks, at most until the limit, rounded up to a second.
+     * Returns the statistics. Blocks at most until the limit, rounded up to a second.
      *
-     * @throws IOException when the server does not answer; the message is for people
+     * @throws IOException if the server does not respond; the message is meant for the operator
      */
     public ServerFigures ask(Duration limit) throws IOException {
         Deadline deadline = Deadline.in(limit);
@@ -58,12 +61,12 @@ public final class ServerCheckup {
                             AppliedSettings.refusal(on),
                             new PendingRestarts(on.programs(), on.files()).of(session, deadline)));
         } catch (SQLException e) {
-            throw new IOException("PostgreSQL does not answer: " + e.getMessage(), e);
+            throw new IOException("could not query PostgreSQL: " + e.getMessage(), e);
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while PostgreSQL was asked", e);
+            throw new IOException("interrupted while querying PostgreSQL", e);
         }
     }
 

@@ -23,7 +23,7 @@ public final class ServerHealth implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerHealth.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** Applies while each probe costs a backend, or leaves a refusal in the server log. */
+    /** The probe interval while each probe costs a new backend, or leaves a rejection in the server log. */
     private static final Duration INTERVAL_WITHOUT_SESSION = Duration.ofSeconds(4);
 
     private static final Duration STALE = Duration.ofSeconds(20);
@@ -51,9 +51,9 @@ public final class ServerHealth implements AutoCloseable {
     }
 
     /**
-     * Runs the checks that are due. A server that has just started is checked at once.
+     * Runs the checks that are due. A server that has just started is checked immediately.
      *
-     * @param mayConnect false while the server is left to the operator
+     * @param mayConnect false while the agent must leave the server to the operator
      */
     public void poll(boolean mayConnect) {
         try {
@@ -72,7 +72,10 @@ public final class ServerHealth implements AutoCloseable {
         checkSpace();
     }
 
-    /** Identifies the postmaster by the PID and the start time in its lock file; returns nothing unless it accepts connections. */
+    /**
+     * Identifies the postmaster by the PID and the start time in its lock file. Returns empty unless it accepts
+     * connections.
+     */
     private Optional<String> runningServer() throws IOException {
         return LockFile.read(on.files().data())
                 .filter(file -> file.status()
@@ -109,7 +112,10 @@ public final class ServerHealth implements AutoCloseable {
         }
     }
 
-    /** Keeps the issues of an old result, because nothing has shown that they are resolved. */
+    /**
+     * Returns the latest health report. The issues of an old result are kept, because nothing has shown that they are
+     * resolved.
+     */
     public HealthReport report() {
         Result result = latest;
         HealthReport report = result.report()
@@ -123,7 +129,7 @@ public final class ServerHealth implements AutoCloseable {
                         "no check has succeeded for " + STALE.toSeconds() + " s: " + result.failure())));
     }
 
-    /** Must be called by the polling thread. */
+    /** Closes the probe's session. Must be called by the polling thread. */
     @Override
     public void close() {
         probe.close();

@@ -24,9 +24,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Takes one observation. Used by one thread; {@link #close} by any. */
+/** Takes observations of the server. Only one thread may use an instance, but any thread may call {@link #close}. */
 final class ServerLook {
-    /** Not known: nothing may be concluded from the receiver's absence. */
+    /**
+     * The WAL receiver state when it is unknown. It shows a connected receiver, so that nothing is concluded from its
+     * absence.
+     */
     private static final ReceiverState UNKNOWN_RECEIVER = new ReceiverState(Optional.empty(), true, false);
 
     private static final String TOPIC = "look";
@@ -65,12 +68,18 @@ final class ServerLook {
         this.lines = new EntryLines(on);
     }
 
-    /** @param generation only the answer to a query that was sent in the same generation describes the present */
+    /**
+     * Takes one observation.
+     *
+     * @param generation the current generation; only the response to a query that was sent in the same generation
+     *     describes the current state
+     */
     ServerObservation take(long generation) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(ANSWER_LIMIT);
         DirectoryFacts facts = facts(deadline);
         latestFacts = Optional.of(new DatedFacts(facts, generation));
-        // Right before the look at the processes: somebody may put other data there, and start them.
+        // Check ownership immediately before the processes, because other data may be placed there and started at any
+        // time.
         Optional<String> others = own.look();
         Optional<Long> postmaster = on.processes().postmaster();
         on.problems().report(OWNER, ProblemCode.DATA_UNMANAGED, others.stream().toList());
@@ -127,7 +136,7 @@ final class ServerLook {
 
     private ServerObservation withoutAnswer(DirectoryFacts facts, long postmaster, long generation)
             throws IOException, InterruptedException {
-        if (startPhase.isGoingOn(postmaster, new SQLException("the server has not answered yet"))) {
+        if (startPhase.isGoingOn(postmaster, new SQLException("the server has not responded yet"))) {
             return facts.with(ServerProcess.STARTING, Optional.of(postmaster), Optional.empty(), UNKNOWN_RECEIVER);
         }
         if (!acceptsQueries() || !slow.excusesQuery(ANSWER_LIMIT, writes.isWalWaiting())) {
@@ -151,7 +160,7 @@ final class ServerLook {
                         ServerProcess.STARTING, Optional.of(postmaster), Optional.empty(), UNKNOWN_RECEIVER));
     }
 
-    /** Returns false while the server starts or shuts down: it then has no role to keep. */
+    /** Returns false while the server is starting or shutting down, because it then has no role to keep. */
     private boolean acceptsQueries() throws IOException {
         return LockFile.read(on.files().data())
                 .flatMap(LockFile::status)
@@ -177,8 +186,8 @@ final class ServerLook {
     }
 
     /**
-     * Whether it lives, for all that it says. That there is no room shows a postmaster: where a session has hung a moment ago it may be full of
-     * others that hang.
+     * Returns true if the error is a rejection by a server that is alive. A lack of free connections shows only a live
+     * postmaster: if a session has just hung, the server may be full of other hung sessions.
      */
     private boolean doesRefuse(SQLException answer) {
         Optional<RefusedByServer> refusal = RefusedByServer.in(answer);
@@ -195,8 +204,7 @@ final class ServerLook {
                         ProblemCode.POSTGRES_QUERY_FAILED,
                         isToldElsewhere
                                 ? List.of()
-                                : List.of("PostgreSQL runs, and does not say how it is: "
-                                        + refusal.get().getMessage() + "; the server's log says more"));
+                                : List.of("PostgreSQL is running, but rejects the health query: " + refusal.get().getMessage() + "; see the server log for details"));
         return !sessions.hasSessionHung();
     }
 
@@ -213,14 +221,14 @@ final class ServerLook {
     }
 
     /**
-     * When no look has ended in time: the last facts, and nothing that a decision could take for safe. A directory that has never
-     * been seen counts as one that holds data: so nobody overwrites it.
+     * Returns the observation to use when none has finished in time: the last facts, and nothing that a decision could
+     * treat as safe. A directory that has never been observed counts as holding data, so that it is not overwritten.
      */
     ServerObservation silent(Optional<ServerObservation> last) {
         DirectoryFacts facts = last.map(DirectoryFacts::of)
                 .orElseGet(
                         () -> new DirectoryFacts(DataDirectory.PRESENT, Optional.empty(), Optional.empty(), false, ""));
-        // Whose the data are is known before the first look, which may take long on a disk that is busy or broken.
+        // Ownership is known before the first observation, which may take a long time on a busy or broken disk.
         return own.areLeftAlone()
                 ? facts.with(ServerProcess.FOREIGN, Optional.empty(), Optional.empty(), ReceiverState.CUT)
                 : facts.with(
@@ -234,7 +242,10 @@ final class ServerLook {
         sessions.close();
     }
 
-    /** The kept sessions may be those of a server that has been restarted since. */
+    /**
+     * Sends the health query, and retries once on failure, because the open sessions may belong to a server that has
+     * been restarted since.
+     */
     private Optional<Answer> askAgainIfGone(long postmaster, long generation, Deadline deadline)
             throws SQLException, InterruptedException {
         try {
@@ -296,7 +307,7 @@ final class ServerLook {
             try {
                 version = on.programs().version(deadline);
             } catch (OperationFailed e) {
-                // Asked again at the next look; empty means "not known" to whoever reads it.
+                // Retried at the next observation. An empty version means "unknown".
                 version = "";
             }
         }
@@ -308,7 +319,7 @@ final class ServerLook {
                 version);
     }
 
-    /** Nothing counts for a directory without one. */
+    /** Returns the incarnation of the data directory. A directory without one counts for nothing. */
     private Optional<Incarnation> incarnation() {
         return on.incarnation().read().map(Incarnation::new);
     }

@@ -23,14 +23,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the server in a thread of its own, so that a server (or a disk) that hangs does not hang who asks: after the limit the
- * answer is that it does not respond. Thread-safe.
+ * Observes the server on a separate thread, so that a hung server or disk does not block the caller. After the time
+ * limit, the server is reported as unresponsive. This class is thread-safe.
  */
 public final class ServerObserver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerObserver.class);
     private static final Duration LIMIT = Duration.ofMillis(950);
 
-    /** The first look also loads the driver, and there is nothing yet that could be told instead. */
+    /**
+     * The time limit for the first observation, which also loads the JDBC driver and has no earlier result to fall back
+     * on.
+     */
     private static final Duration FIRST_LIMIT = Duration.ofSeconds(5);
 
     private static final Duration LOG_CHECK = Duration.ofMinutes(1);
@@ -88,13 +91,13 @@ public final class ServerObserver implements AutoCloseable {
         } catch (TimeoutException e) {
             return look.late(last, generation.get());
         } catch (ExecutionException e) {
-            LOG.atError().setCause(e.getCause()).log("looking at the server failed");
+            LOG.atError().setCause(e.getCause()).log("could not observe the server");
             return look.silent(last);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return look.silent(last);
         } finally {
-            // A look that has not begun yet is of no use to anybody; one that hangs ends by its own time-outs.
+            // An observation that has not begun yet is no longer needed. One that hangs ends through its own timeouts.
             answer.cancel(false);
         }
     }

@@ -8,7 +8,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Notices a server whose data directory was renamed, removed or covered, and tells people where it was until a whole one is back. */
+/**
+ * Detects that the data directory of a running server was renamed, removed or hidden by a mount. The problem, with the
+ * data's new location, is reported until a complete data directory is back.
+ */
 final class ServerPlace {
     private static final Logger LOG = LoggerFactory.getLogger(ServerPlace.class);
     private static final String TOPIC = "place";
@@ -20,7 +23,11 @@ final class ServerPlace {
         this.on = on;
     }
 
-    /** @param present what stands under the data directory's name now */
+    /**
+     * Returns true if the running server's data directory is no longer at its path.
+     *
+     * @param present the state of whatever is at the data directory's path now
+     */
     boolean isLost(DataDirectory present) {
         Optional<String> elsewhere = on.processes().displacedTo();
         if (elsewhere.isEmpty()) {
@@ -32,10 +39,7 @@ final class ServerPlace {
         }
         if (!isLost) {
             isLost = true;
-            String problem = "the data directory " + on.files().data()
-                    + " was renamed, removed or covered under its server, which must not go on; the data is in "
-                    + elsewhere.get()
-                    + ": unless another node is primary, from which this one is cloned, stop the agent and put it back";
+            String problem = "the data directory " + on.files().data() + " was renamed, removed or hidden by a mount while its server was running, so the server must not continue; the data is in " + elsewhere.get() + ". Unless another node is primary and this node is cloned from it, stop the agent and move the data back";
             on.problems().report(TOPIC, ProblemCode.DATA_DIRECTORY_MOVED, List.of(problem));
             LOG.atWarn().addKeyValue("node", on.settings().node()).log(problem);
         }

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers the latest answer of a server and how long the next one has been outstanding, and reports that the server is slow. Thread-safe. It
- * holds no lock while it accesses a disk, because it is also asked when an observation hangs on that disk.
+ * Remembers a server's latest response and how long the next one has been outstanding, and reports that the server is
+ * slow. This class is thread-safe. It holds no lock while it accesses a disk, because it is also called when an
+ * observation hangs on that disk.
  */
 final class SlowServer {
     private static final Logger LOG = LoggerFactory.getLogger(SlowServer.class);
@@ -22,7 +23,10 @@ final class SlowServer {
     private static final String SLOW_ANSWERS = "PostgreSQL is slow: it answers health checks late";
     private static final String SLOW_FLUSH = "PostgreSQL is slow: it takes several seconds to flush WAL";
 
-    /** The report outlasts the incident by at most this, so that it does not disappear with each late answer. */
+    /**
+     * The longest time that the report outlasts the incident. It is kept so that it does not disappear with each late
+     * response.
+     */
     private static final Duration LONGEST_REPORT = Duration.ofSeconds(10);
 
     private final ServerContext on;
@@ -37,7 +41,7 @@ final class SlowServer {
         this.on = on;
     }
 
-    /** Forgets what is known of another postmaster. */
+    /** Starts watching the given postmaster, and discards the state of any other one. */
     void watch(long postmaster) {
         if (watched.filter(server -> server.postmaster() == postmaster).isEmpty()) {
             forget();
@@ -53,7 +57,7 @@ final class SlowServer {
         endReport();
     }
 
-    /** Records an answer, or the role that the control file shows. */
+    /** Records a response, or the role that the control file shows. */
     synchronized void remember(ServerObservation seen) {
         known = Optional.of(seen);
     }
@@ -66,12 +70,12 @@ final class SlowServer {
         known = Optional.of(seen);
         lateSince = OptionalLong.empty();
         if (endOfReport.filter(Deadline::hasPassed).isPresent()) {
-            LOG.atInfo().addKeyValue("node", on.settings().node()).log("PostgreSQL answers in time again");
+            LOG.atInfo().addKeyValue("node", on.settings().node()).log("PostgreSQL responds in time again");
             endReport();
         }
     }
 
-    /** Records an error, after which the previous answer no longer describes the server. */
+    /** Records an error, after which the previous response no longer describes the server. */
     synchronized void failed() {
         known = Optional.empty();
         lateSince = OptionalLong.empty();
@@ -97,14 +101,18 @@ final class SlowServer {
         if (isSlow) {
             on.sessions().overloaded();
         } else {
-            // The session is given up now. The wait for its replacement continues this one, and gets no time limit of
+            // The session is abandoned now. The wait for its replacement continues this wait, and gets no time limit of
             // its own.
             lateSince = OptionalLong.of(System.nanoTime() - waited.toNanos());
         }
         return report(isSlow, SLOW_ANSWERS, waited);
     }
 
-    /** @param isReported the wait is long enough for the operator to know of it */
+    /**
+     * Returns true if a primary that has not flushed its WAL is merely slow.
+     *
+     * @param isReported true if the wait is long enough to be reported to the operator
+     */
     synchronized boolean excusesFlush(Duration waited, boolean isReported) {
         boolean isSlow = watched.filter(server -> server.progress().excusesLateFlush(waited))
                 .isPresent();

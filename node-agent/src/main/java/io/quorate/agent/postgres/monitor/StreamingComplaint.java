@@ -12,8 +12,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Why a standby does not stream, as its PostgreSQL says it. Its receiver tries again every 5 s and complains each time: what it has not said
- * for a while is not so any more. Used by one thread.
+ * Reports why a standby is not streaming, using the errors in its server log. The WAL receiver retries every 5s and
+ * logs an error each time, so an error that has not been repeated recently no longer applies. Only one thread may use
+ * an instance.
  */
 final class StreamingComplaint {
     static final Duration INTERVAL = Duration.ofSeconds(6);
@@ -26,14 +27,18 @@ final class StreamingComplaint {
     private long beforeLast;
     private long last;
 
-    /** @param interval of the receiver's attempts, and a little more */
+    /**
+     * Creates a reader for the given server log.
+     *
+     * @param interval slightly more than the WAL receiver's retry interval
+     */
     StreamingComplaint(ServerLog log, Problems problems, Duration interval) {
         this.log = log;
         this.problems = problems;
         this.interval = interval;
     }
 
-    /** Reads the log only while a standby that answers ought to stream and does not. */
+    /** Updates the reported error. The log is read only while a responsive standby should be streaming but is not. */
     void look(ServerObservation server) {
         boolean isMissing = server.process() == ServerProcess.IN_RECOVERY
                 && server.receiver().upstream().isPresent()
@@ -47,7 +52,7 @@ final class StreamingComplaint {
             read();
         } catch (IOException e) {
             problems.complain(Optional.of(ProblemCode.SERVER_LOG_UNREADABLE.remark(
-                    "why is not known: PostgreSQL's log cannot be read: " + e.getMessage())));
+                    "the cause is unknown, because the server log could not be read: " + e.getMessage())));
         }
     }
 
@@ -59,7 +64,7 @@ final class StreamingComplaint {
             return;
         } else {
             problems.complain(Complaint.ofStreaming(log.since(beforeLast, MOST))
-                    .map(words -> ProblemCode.WAL_RECEIVER_ERROR.remark("PostgreSQL says: " + words)));
+                    .map(words -> ProblemCode.WAL_RECEIVER_ERROR.remark("PostgreSQL reports: " + words)));
             beforeLast = last;
             last = log.written();
         }

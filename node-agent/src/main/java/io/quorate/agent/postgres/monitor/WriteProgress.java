@@ -6,16 +6,17 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Whether a primary gets its WAL onto the disk, judged by two positions at every look. WAL that waits while nothing is flushed is a
- * suspicion only: an aborted transaction leaves some that nobody asks for, on an idle server for minutes. A probe, a small commit,
- * settles it: when it is answered all before it is on the disk, and when it is not the disk (or whoever is to write to it) hangs.
- * Moments are those of {@link System#nanoTime}. Not thread-safe.
+ * Determines whether a primary flushes its WAL to disk, from the insert and flush positions of each observation.
+ * Unflushed WAL with no flush progress is only a suspicion: an aborted transaction leaves WAL that nothing needs
+ * flushed, on an idle server for minutes. A probe, which is a small commit, settles it. If the probe completes, all
+ * earlier WAL is on disk; if it does not, the disk or the process that must write to it is hung. Times come from
+ * {@link System#nanoTime}. This class is not thread-safe.
  */
 final class WriteProgress {
-    /** Longer than a slow disk needs for one flush. */
+    /** How long WAL may stay unflushed before a probe is sent. It is longer than a slow disk needs for one flush. */
     static final Duration SUSPICIOUS = Duration.ofSeconds(2);
 
-    /** What a probe is given on top; one that fails earlier than that says nothing. */
+    /** The additional time that a probe is given. A probe that fails sooner is inconclusive. */
     static final Duration PROBE_LIMIT = Duration.ofSeconds(2);
 
     private static final Duration BETWEEN_PROBES = Duration.ofSeconds(1);
@@ -25,7 +26,7 @@ final class WriteProgress {
     private OptionalLong unansweredSince = OptionalLong.empty();
     private OptionalLong lastProbe = OptionalLong.empty();
 
-    /** One look: the end of the WAL, and how much of it is on the disk. */
+    /** Records one observation: the end of the WAL, and how much of it has been flushed. */
     void saw(Lsn inserted, Lsn flushed, long now) {
         boolean isWaiting = inserted.isAfter(flushed);
         boolean hasMoved = !lastFlushed.equals(Optional.of(flushed));
@@ -38,7 +39,9 @@ final class WriteProgress {
         }
     }
 
-    /** Returns how long WAL has been waiting while the flush position has not advanced; nothing if no WAL is waiting. */
+    /**
+     * Returns how long WAL has been waiting while the flush position has not advanced, or empty if no WAL is waiting.
+     */
     Optional<Duration> waitingFor(long now) {
         return waitsSince.stream()
                 .mapToObj(since -> Duration.ofNanos(now - since))
@@ -57,20 +60,23 @@ final class WriteProgress {
         }
     }
 
-    /** All that waited is on the disk. */
+    /** Records that all waiting WAL has been flushed. */
     void answered() {
         waitsSince = OptionalLong.empty();
         unansweredSince = OptionalLong.empty();
     }
 
-    /** The probe ended without an answer: one that was refused has not hung. */
+    /** Records that the probe failed. A probe that was rejected quickly did not hang. */
     void failed(long now) {
         if (!isOlderThan(PROBE_LIMIT, unansweredSince, now)) {
             unansweredSince = OptionalLong.empty();
         }
     }
 
-    /** Nothing has been flushed for both times together, although somebody asked for it. */
+    /**
+     * Returns true if nothing has been flushed for the suspicion time plus the probe limit, although a probe requested
+     * a flush.
+     */
     boolean isStuck(long now) {
         return isOlderThan(SUSPICIOUS.plus(PROBE_LIMIT), waitsSince, now)
                 && isOlderThan(PROBE_LIMIT, unansweredSince, now);

@@ -16,19 +16,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices a primary whose writes hang, see {@link WriteProgress}. It never blocks a look: a probe has a session and a thread ({@code
- * write-probe}) of its own, one at a time, and none is made of a server that shows progress or has nothing to write. Thread-safe.
+ * Detects a primary whose writes hang; see {@link WriteProgress}. It never blocks an observation: a probe has its own
+ * session and thread ({@code write-probe}), and only one runs at a time. A server that makes progress or has nothing to
+ * write is not probed. This class is thread-safe.
  */
 final class WriteWatch {
     private static final Logger LOG = LoggerFactory.getLogger(WriteWatch.class);
 
-    /** Waits for the disk and never for standbys: the agent's sessions commit locally. */
+    /**
+     * The probe statement. It waits for the disk but never for standbys, because the agent's sessions commit locally.
+     */
     private static final String PROBE = "SELECT pg_logical_emit_message(true, 'quorate', 'probe')";
 
-    /** A probe that hangs keeps its session: a backend that waits for its disk cannot be cancelled, and must not become many. */
+    /**
+     * How long a hung probe keeps its session. A backend that waits for its disk cannot be canceled, and such backends
+     * must not accumulate.
+     */
     private static final Duration LONGEST_PROBE = Duration.ofMinutes(10);
 
-    /** Whether the disk of the WAL hangs shows there, too: a file that PostgreSQL does not know, and passes over. */
+    /** The file written to test the WAL disk directly. PostgreSQL ignores files that it does not know. */
     private static final String PROBE_FILE = "quorate.probe";
 
     private static final Lsn START = new Lsn(0);
@@ -47,7 +53,7 @@ final class WriteWatch {
         this.slow = slow;
     }
 
-    /** What a look has shown of a primary; true when its writes hang. */
+    /** Records an observation of a primary. Returns true if its writes hang. */
     synchronized boolean saw(long postmaster, Lsn inserted, Lsn flushed) {
         if (postmaster != watched) {
             forget();
@@ -65,8 +71,8 @@ final class WriteWatch {
     }
 
     /**
-     * Samples the server from the first suspicion on, because progress shows only in successive samples. Once the writes count as hung, only a
-     * flush ends that.
+     * Returns true if the writes hang. The server is sampled from the first suspicion on, because progress shows only
+     * in successive samples. Once the writes count as hung, only a flush clears that state.
      */
     private boolean hangs(long now) {
         boolean isOverdue = progress.isStuck(now);
@@ -77,17 +83,20 @@ final class WriteWatch {
         return isOverdue && !isExcused;
     }
 
-    /** Returns whether the latest answer showed WAL that had not been flushed. */
+    /** Returns true if the latest response showed WAL that had not been flushed. */
     boolean isWalWaiting() {
         return isWalWaiting;
     }
 
-    /** The same of a primary that shows nothing: as if some of its WAL waited all the time. */
+    /**
+     * Returns true if the writes hang on a primary that cannot be queried. It is treated as if it always had unflushed
+     * WAL.
+     */
     boolean isStuckUnseen(long postmaster) {
         return saw(postmaster, LATER, START);
     }
 
-    /** The server is no primary, or has gone: a probe that is still under way counts no more. */
+    /** Resets the state because the server is not a primary or has exited. A probe that is still running is ignored. */
     synchronized void forget() {
         progress = new WriteProgress();
         probed = Optional.empty();
@@ -99,12 +108,12 @@ final class WriteWatch {
         if (stuck && !isStuck) {
             LOG.atWarn().addKeyValue("lsn", flushed).log("the primary cannot flush WAL");
         } else if (isStuck && !stuck) {
-            LOG.atInfo().addKeyValue("lsn", flushed).log("the primary flushes WAL again");
+            LOG.atInfo().addKeyValue("lsn", flushed).log("the primary is flushing WAL again");
         }
         isStuck = stuck;
     }
 
-    /** One that is still under way is the answer to this question as well. */
+    /** Starts a probe, unless one is still running, whose result then applies. */
     private void startProbe() {
         if (probed.isPresent()) {
             return;
@@ -133,7 +142,7 @@ final class WriteWatch {
         }
     }
 
-    /** Shows a disk that hangs, by not returning. */
+    /** Writes a file to the WAL directory. If the disk hangs, this method does not return. */
     private boolean writesToDisk() {
         Path file = on.files().wal().resolve(PROBE_FILE);
         try {
@@ -141,7 +150,7 @@ final class WriteWatch {
             Files.delete(file);
             return true;
         } catch (IOException e) {
-            LOG.atDebug().setCause(e).log("a write probe beside the server failed");
+            LOG.atDebug().setCause(e).log("could not write a probe file in the WAL directory");
             return false;
         }
     }
@@ -152,7 +161,7 @@ final class WriteWatch {
         } else {
             of.failed(System.nanoTime());
         }
-        // After the server was forgotten this is somebody else's probe.
+        // If the state was reset in the meantime, the current probe is a different one and is kept.
         probed = probed.filter(current -> current != of);
     }
 }

@@ -18,7 +18,10 @@ final class CheckpointPace {
     private static final double GROWTH_AFTER_CONGESTION = 1.1;
     private static final double GROWTH_WHILE_CONGESTED = 1.2;
 
-    /** A pause lasts this many times the latency, so that the queue drains although clients write too. */
+    /**
+     * The length of a pause as a multiple of the flush latency, chosen so that the disk queue drains although clients
+     * also write.
+     */
     private static final double PAUSE_PER_LATENCY = 1.5;
 
     private static final double LARGEST_PAUSE = 0.5;
@@ -26,7 +29,7 @@ final class CheckpointPace {
     private static final int SLOW_FLUSHES_TO_ADAPT = 5;
     private static final Duration HIGHEST_LIMIT = Duration.ofSeconds(1);
 
-    /** With this target the checkpointer no longer sleeps. */
+    /** The smallest target, at which the checkpointer no longer sleeps. */
     private static final double SMALLEST_TARGET = 1e-6;
 
     private final double configuredTarget;
@@ -38,7 +41,11 @@ final class CheckpointPace {
     private boolean wasCongested;
     private boolean hasBeenCongested;
 
-    /** @param dirtyBytes an estimate of what the checkpoint has to write */
+    /**
+     * Creates the controller for one checkpoint.
+     *
+     * @param dirtyBytes an estimate of what the checkpoint has to write
+     */
     CheckpointPace(double configuredTarget, long dirtyBytes, Duration latencyLimit) {
         this.configuredTarget = configuredTarget;
         this.latencyLimit = latencyLimit;
@@ -48,10 +55,10 @@ final class CheckpointPace {
     }
 
     /**
-     * Returns the next target.
+     * Returns the next value of checkpoint_completion_target.
      *
-     * @param flushLatency of a WAL flush that started after the previous target took effect
-     * @param elapsed since this object began to pace the checkpoint
+     * @param flushLatency the latency of a WAL flush that started after the previous target took effect
+     * @param elapsed the time since this object began to pace the checkpoint
      */
     double next(Duration flushLatency, Duration elapsed) {
         adaptLimit(flushLatency);

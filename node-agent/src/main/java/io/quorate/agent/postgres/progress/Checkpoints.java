@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
  * the one before. An immediate checkpoint then writes the rest. Thread-safe.
  */
 public final class Checkpoints {
-    /** Takes about a second on the slowest disks in use. */
+    /** The amount of dirty data that needs no pacing. Writing it takes about a second on the slowest disks in use. */
     private static final long SMALL_BYTES = 16 << 20;
 
     private static final double REQUIRED_REDUCTION = 0.7;
@@ -40,11 +40,12 @@ public final class Checkpoints {
     }
 
     /**
-     * Runs the checkpoint before a planned stop, and cancels a {@link #runAfterPromotion} that is still running. Fails if the server would not
-     * start again.
+     * Runs the checkpoint before a planned stop, and cancels a {@link #runAfterPromotion} that is still running. Fails
+     * if the server would not start again.
      *
-     * @param stall is extended for as long as the checkpointer works
-     * @param isWanted polled several times a second; false fails the operation, and PostgreSQL completes a running checkpoint at its own pace
+     * @param stall the deadline, which is extended for as long as the checkpointer works
+     * @param isWanted polled several times a second; false fails the operation, and PostgreSQL completes a running
+     *     checkpoint at its own pace
      */
     public void runBeforeStop(Deadline stall, BooleanSupplier isWanted)
             throws IOException, SQLException, OperationFailed, InterruptedException {

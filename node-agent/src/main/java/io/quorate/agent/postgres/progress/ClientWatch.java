@@ -35,7 +35,7 @@ final class ClientWatch {
         this.on = on;
     }
 
-    /** Checks at most once a second. */
+    /** Fails if clients have been unable to write for too long. The check runs at most once a second. */
     void requireClientsCanWrite() throws OperationFailed {
         if (!nextCheck.hasPassed()) {
             return;
@@ -61,7 +61,7 @@ final class ClientWatch {
                     .forEach(commit ->
                             current.put(commit, waitingCommits.getOrDefault(commit, Deadline.in(LONGEST_OUTAGE))));
         } catch (SQLException e) {
-            // An overloaded server answers late. The commits that were seen before keep their deadlines for the next
+            // An overloaded server responds late. The commits that were seen before keep their deadlines for the next
             // check.
             LOG.atInfo().log("could not check whether commits wait for standbys: {}", e.getMessage());
             return;

@@ -26,7 +26,10 @@ final class PacedCheckpoint implements AutoCloseable {
     private static final String TARGET = "checkpoint_completion_target";
     private static final String CHECKPOINTER = " FROM pg_stat_activity WHERE backend_type = 'checkpointer'";
 
-    /** Waits for the WAL flush as a client's commit does. The agent's sessions do not wait for standbys. */
+    /**
+     * A statement that waits for the WAL flush as a client's commit does. The agent's sessions do not wait for
+     * standbys.
+     */
     private static final String FLUSH = "SELECT pg_logical_emit_message(true, 'quorate', 'probe')";
 
     private static final Duration TOLERATED_LATENCY = Duration.ofMillis(100);
@@ -95,7 +98,10 @@ final class PacedCheckpoint implements AutoCloseable {
         return session.text("SELECT checkpoint_lsn FROM pg_control_checkpoint()");
     }
 
-    /** Starting a base backup is the only way to request a spread checkpoint. The backup is aborted when its session is closed. */
+    /**
+     * Runs one spread checkpoint. Starting a base backup is the only way to request one; the backup is aborted when its
+     * session is closed.
+     */
     void run(long dirtyBytes) throws IOException, SQLException, OperationFailed, InterruptedException {
         boolean hasNewName = DataDirectoryLook.majorVersion(on.files().data()).orElse(0) >= VERSION_WITH_BACKUP_START;
         String start = hasNewName
@@ -138,7 +144,10 @@ final class PacedCheckpoint implements AutoCloseable {
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Without {@code checkpoint_flush_after} the kernel would collect the writes and send them to the disk all at once. */
+    /**
+     * Sets the target and signals the checkpointer. It also sets {@code checkpoint_flush_after}, without which the
+     * kernel would collect the writes and send them to the disk all at once.
+     */
     private void setTarget(double target) throws IOException, OperationFailed, InterruptedException {
         on.live()
                 .writeTemporary(ConfigText.setting(TARGET, String.format(Locale.ROOT, "%.9f", target))

@@ -19,7 +19,7 @@ public final class RecoveryWatch {
         this.on = on;
     }
 
-    /** Takes the result of a health check. */
+    /** Records the result of a health check. */
     public synchronized void observe(boolean isStarting) {
         if (!isStarting) {
             watched.ifPresent(ended -> ended.work().close());

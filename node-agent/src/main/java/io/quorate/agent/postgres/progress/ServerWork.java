@@ -17,13 +17,19 @@ import java.util.regex.Pattern;
  * because a server that is starting or shutting down accepts no connections. Used by one thread at a time.
  */
 public final class ServerWork implements AutoCloseable {
-    /** The title of a process is {@code postgres: [cluster_name: ]TYPE [activity]}. */
+    /**
+     * Matches the titles of the startup process and the checkpointer. A title has the form
+     * {@code postgres: [cluster_name: ]TYPE [activity]}.
+     */
     private static final Pattern STARTUP_OR_CHECKPOINTER = Pattern.compile(": (startup|checkpointer)( .*)?$");
 
     private static final Pattern WAL_SENDER = Pattern.compile(": walsender ");
     private static final Pattern SEGMENT = Pattern.compile(": startup +recovering ([0-9A-F]{24})");
 
-    /** Most operations finish sooner. They are not measured, so a failover does not wait for a scan of {@code /proc}. */
+    /**
+     * The delay before the first measurement. Most operations finish sooner and are never measured, so a failover does
+     * not wait for a scan of {@code /proc}.
+     */
     private static final Duration BEFORE_FIRST_MEASUREMENT = Duration.ofSeconds(1);
 
     private static final Duration BETWEEN_SCANS = Duration.ofSeconds(2);
@@ -81,7 +87,10 @@ public final class ServerWork implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Until the postmaster has started a child process, it works itself: it allocates shared memory and removes temporary files. */
+    /**
+     * Returns the processes to measure. Until the postmaster has started a child process, it is measured itself,
+     * because it allocates shared memory and removes temporary files.
+     */
     private List<Long> processes() {
         if (nextScan.hasPassed()) {
             List<Long> all = on.processes().all();

@@ -16,19 +16,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a clone puts what does not lie in the data directory itself. WAL that was on a volume of its own stays there, and so do tablespaces;
- * each gets a new directory beside what stands there, so that the data which the clone replaces stays whole, with its own.
+ * The locations of a clone's WAL and tablespaces outside the data directory. WAL that was on its own volume stays on
+ * that volume, and so do tablespaces. Each gets a new directory next to the existing one, so that the data being
+ * replaced stays complete, including its own WAL and tablespaces.
  *
- * @param wal empty where {@code pg_wal} is a plain directory
- * @param tablespaces by the place that each has on the primary
+ * @param wal the new WAL directory; empty if {@code pg_wal} is a plain directory
+ * @param tablespaces the new tablespace directories, by their path on the primary
  */
 public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     private static final String CLONED = ".cloned-";
     private static final Pattern NAME = Pattern.compile("(.+)\\.cloned-[0-9]{8}T[0-9]{6}\\.[0-9]{3}Z");
 
     /**
-     * @param places of the primary's tablespaces
-     * @throws NotBegun when one of them has no place here
+     * Chooses the locations for a clone.
+     *
+     * @param places the paths of the primary's tablespaces
+     * @throws NotBegun if one of the paths is not usable on this node
      */
     public static CloneLayout of(ServerFiles files, String node, Collection<String> places) throws IOException, NotBegun {
         String suffix = CLONED + DirectoryPlaces.timeOfDay();
@@ -41,7 +44,10 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         return new CloneLayout(wal, tablespaces);
     }
 
-    /** Also where a clone was interrupted between the old data directory and the new one. */
+    /**
+     * Returns the target of the pg_wal link, if there is one. This also works if a clone was interrupted between moving
+     * the old data directory and installing the new one.
+     */
     private static Optional<Path> walLink(ServerFiles files) throws IOException {
         for (Path data : List.of(files.data(), files.cloning())) {
             Path wal = data.resolve(ServerFiles.WAL);
@@ -52,12 +58,14 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         return Optional.empty();
     }
 
-    /** In the directory itself when that is the root of its volume, or nothing can be made beside it. */
+    /**
+     * Returns a new WAL directory next to the existing one. It is placed inside the existing one if that is the root of
+     * its volume, or if the parent is not writable.
+     */
     private static Path besideWal(Path target, String suffix) throws IOException, NotBegun {
         if (!Files.isDirectory(target)) {
             throw new NotBegun(
-                    "pg_wal is a link to " + target
-                            + ", which is no directory: mount its volume, or remove the link if the WAL is to lie in the data directory");
+                    "pg_wal is a symbolic link to " + target + ", which is not a directory; mount its volume, or remove the link to keep the WAL in the data directory");
         }
         Path parent = target.getParent();
         boolean hasRoomBeside = parent != null
@@ -68,7 +76,10 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         return hasRoomBeside ? target.resolveSibling(name) : target.resolve(name);
     }
 
-    /** The place without what an earlier clone has added to it: also on a primary that was a clone once. */
+    /**
+     * Returns the path without the subdirectory that an earlier clone has added, because the primary may itself have
+     * been a clone.
+     */
     private static Path original(Path place) {
         Path parent = place.getParent();
         boolean isOfClone = NAME.matcher(String.valueOf(place.getFileName())).matches();
@@ -80,13 +91,12 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         boolean canBeMade = Files.notExists(place) && parent != null && Files.isWritable(parent);
         boolean isThere = Files.isDirectory(place) && Files.isWritable(place);
         if (!canBeMade && !isThere) {
-            throw new NotBegun("the primary has a tablespace in " + place
-                    + ", which is no directory here that PostgreSQL's user may write to: mount it, or make it");
+            throw new NotBegun("the primary has a tablespace in " + place + ", which on this node is not a directory that the PostgreSQL user can write to; mount or create it");
         }
         return place;
     }
 
-    /** A name that only a clone gives. */
+    /** Returns true if the directory has a name that only a clone assigns. */
     public static boolean isNameOfClone(Path directory) {
         return NAME.matcher(String.valueOf(directory.getFileName())).matches();
     }
@@ -97,7 +107,7 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         return all;
     }
 
-    /** Those of pg_basebackup. */
+    /** Returns the pg_basebackup arguments for this layout. */
     List<String> arguments() {
         List<String> arguments = new ArrayList<>();
         wal.ifPresent(directory -> arguments.add("--waldir=" + directory));
@@ -110,7 +120,10 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         return path.replace("=", "\\=");
     }
 
-    /** With the right owner: pg_basebackup runs as PostgreSQL's user, who may not write beside them. */
+    /**
+     * Creates the directories with the correct owner. pg_basebackup runs as the PostgreSQL user, who may not be able to
+     * write to their parents.
+     */
     public void make(DurableFiles writer) throws IOException {
         for (Path directory : directories()) {
             writer.makeDirectory(directory);

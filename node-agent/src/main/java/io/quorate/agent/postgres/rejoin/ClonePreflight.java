@@ -22,17 +22,23 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether a clone can be made, asked while the data that it is to replace are still in use. */
+/** Checks whether a clone can succeed, while the data that it will replace is still in use. */
 final class ClonePreflight {
     private static final Logger LOG = LoggerFactory.getLogger(ClonePreflight.class);
     private static final Duration CONNECT = Duration.ofSeconds(5);
-    /** Some million files. Whoever has asked for the clone waits for it. */
+    /**
+     * The time limit for measuring the primary's size, which is enough for several million files. The operator who
+     * requested the clone waits for it.
+     */
     private static final Duration COUNTING = Duration.ofSeconds(20);
 
-    /** Of pg_basebackup: one for the files, one for the WAL that is written meanwhile. */
+    /**
+     * The number of connections that pg_basebackup needs: one for the files, and one for the WAL that is written in the
+     * meantime.
+     */
     private static final int CONNECTIONS = 2;
 
-    /** As many segments come with the copy at least. */
+    /** The minimum number of WAL segments that come with a clone. */
     private static final int SEGMENTS = 2;
 
     private static final String PLACES = "SELECT place FROM pg_tablespace, pg_tablespace_location(oid) AS place"
@@ -43,7 +49,11 @@ final class ClonePreflight {
     private final Optional<Long> system;
     private final Deadline deadline;
 
-    /** @param system the database system that the copy has to be of; empty while that is not known */
+    /**
+     * Creates the check for a clone from the given upstream.
+     *
+     * @param system the system identifier that the clone must have; empty while it is unknown
+     */
     ClonePreflight(ServerContext on, Upstream upstream, Optional<Long> system, Deadline deadline) {
         this.on = on;
         this.upstream = upstream;
@@ -51,14 +61,18 @@ final class ClonePreflight {
         this.deadline = deadline;
     }
 
-    /** @throws NotBegun saying what is missing; nothing has been changed then */
+    /**
+     * Runs the checks, and returns the layout for the clone.
+     *
+     * @throws NotBegun if a requirement is not met; nothing has been changed in that case
+     */
     CloneLayout run() throws OperationFailed {
         try {
             new DirectoryPlaces(on).requireRenamable();
             boolean isReceiving = isReceiving();
             new ManagedFiles(on).writePassFile();
             RejoinSource source = new RejoinSource(on, upstream, deadline);
-            // That of this node's own receiver is free when the server has been stopped.
+            // The connection of this node's own WAL receiver becomes free when the server is stopped.
             source.requireReady(CONNECTIONS - (isReceiving ? 1 : 0));
             if (DataDirectoryLook.state(on.files(), on.rejoin()) == DataDirectory.PRESENT) {
                 source.requireNoOtherSystem(system);
@@ -78,8 +92,9 @@ final class ClonePreflight {
     }
 
     /**
-     * A server that accepts writes is nobody's to replace. In an unfinished directory nobody is asked: a server that an agent was just
-     * starting when it was lost may never come as far as to answer.
+     * Returns true if the local server's WAL receiver is connected. Fails if the server accepts writes, because such a
+     * server must never be replaced. A server in an unfinished directory is not queried, because one that an agent was
+     * starting when it crashed may never respond.
      */
     private boolean isReceiving() throws NotBegun {
         if (on.processes().all().isEmpty() || on.rejoin().isUnderWay()) {
@@ -88,11 +103,11 @@ final class ClonePreflight {
         try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
             SessionLook look = SessionLook.of(session);
             if (!look.isInRecovery()) {
-                throw new NotBegun("a server that accepts writes runs in the data directory: it is left as it is");
+                throw new NotBegun("a server that accepts writes is running in the data directory; it is left untouched");
             }
             return look.receiver().isConnected();
         } catch (SQLException e) {
-            // Whoever stops it asks again.
+            // The code that stops the server checks again.
             return false;
         }
     }
@@ -106,11 +121,11 @@ final class ClonePreflight {
             sizes = SourceSize.of(session);
             wal = SEGMENTS * WalSegments.bytes(session);
         } catch (SQLException | OperationFailed e) {
-            // The copy itself will tell, and leaves the old data as they are.
+            // The copy itself fails if space runs out, and leaves the old data unchanged.
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("upstream", upstream.node())
-                    .log("how much room a clone needs is not known: {}", e.getMessage());
+                    .log("could not determine how much disk space the clone needs: {}", e.getMessage());
             return;
         }
         CloneRoom room = new CloneRoom();
@@ -122,7 +137,7 @@ final class ClonePreflight {
         room.add(on.settings().reserved());
         Optional<String> shortage = room.shortage();
         if (shortage.isPresent()) {
-            throw new NotBegun("there is no room for a copy beside the present data: " + shortage.get());
+            throw new NotBegun("not enough disk space for a clone in addition to the current data: " + shortage.get());
         }
     }
 }

@@ -11,16 +11,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Whether the volumes have room for what is to be copied. Where that cannot be told the copy is tried. */
+/**
+ * Checks whether the volumes have enough disk space for a copy. If that cannot be determined, the copy is attempted.
+ */
 public final class CloneRoom {
-    /** There files may take less room than their sizes say. */
+    /** The file systems on which files may take less space than their size. */
     private static final Set<String> COMPRESSING = Set.of("bcachefs", "btrfs", "f2fs", "zfs");
 
     private final List<Wanted> wanted = new ArrayList<>();
 
     private record Wanted(Path directory, long bytes) {}
 
-    /** @param directory need not exist yet */
+    /**
+     * Adds a space requirement.
+     *
+     * @param directory the target directory, which need not exist yet
+     */
     public void add(Path directory, long bytes) throws IOException {
         Path existing = directory.toAbsolutePath();
         while (Files.notExists(existing) && existing.getParent() != null) {
@@ -29,12 +35,15 @@ public final class CloneRoom {
         wanted.add(new Wanted(existing, bytes));
     }
 
-    /** What is to stay free counts as needed. */
+    /** Adds the space that must stay free as a requirement. */
     public void add(ReservedSpace reserved) throws IOException {
         add(reserved.directory(), reserved.bytes());
     }
 
-    /** The volume that has too little, what is needed and what is free there. */
+    /**
+     * Returns a message about a volume with too little space, with the required and the free amount, or empty if all
+     * have enough.
+     */
     public Optional<String> shortage() throws IOException {
         Map<Object, Wanted> byVolume = new HashMap<>();
         for (Wanted each : wanted) {
@@ -44,21 +53,19 @@ public final class CloneRoom {
                     (first, more) -> new Wanted(first.directory, first.bytes + more.bytes));
         }
         for (Wanted volume : byVolume.values()) {
-            // Not by way of the file store, which a chroot does not know.
+            // FileStore is not used, because it does not work in a chroot.
             long free = volume.directory.toFile().getUsableSpace();
             if (free > 0 && free < volume.bytes && !mayCompress(volume.directory)) {
                 return Optional.of(
-                        "it needs " + WalWords.size(volume.bytes) + " in " + volume.directory + ", and "
-                                + WalWords.size(free)
-                                + " are free: remove what nobody needs there, such as data directories that were moved aside, or enlarge the volume");
+                        WalWords.size(volume.bytes) + " are needed in " + volume.directory + ", but only " + WalWords.size(free) + " are free; remove unneeded files there, such as retained data directories, or enlarge the volume");
             }
         }
         return Optional.empty();
     }
 
-    /** Without what is to stay free there; 0 where that cannot be told. */
+    /** Returns the free space minus the space that must stay free on that volume, or 0 if it cannot be determined. */
     static long free(Path directory, ReservedSpace reserved) throws IOException {
-        // Not by way of the file store, which a chroot does not know.
+        // FileStore is not used, because it does not work in a chroot.
         long free = directory.toFile().getUsableSpace();
         boolean isShared = Files.exists(reserved.directory())
                 && Files.getAttribute(directory, "unix:dev")
@@ -70,7 +77,7 @@ public final class CloneRoom {
         try {
             return COMPRESSING.contains(Files.getFileStore(directory).type());
         } catch (IOException e) {
-            // In a chroot: then it counts as one that does not.
+            // This happens in a chroot. Assume that the file system does not compress.
             return false;
         }
     }

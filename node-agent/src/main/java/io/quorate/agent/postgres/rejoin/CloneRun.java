@@ -28,25 +28,35 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Copies the upstream's data directory into a fresh one, which takes the old one's place when it is whole. */
+/** Clones the upstream's data directory into a new directory, which replaces the old one once it is complete. */
 public final class CloneRun {
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final Duration STOP = Duration.ofMinutes(1);
     private static final Duration SLOT_RELEASE = Duration.ofSeconds(5);
     private static final Duration POLL = Duration.ofMillis(50);
-    /** For the primary's logical slots, and the WAL that their consumers have still to read. What does not come with the clone comes late. */
+    /**
+     * The time limit for copying the primary's logical slots, and the WAL that their consumers have yet to read. Slots
+     * that do not come with the clone arrive late.
+     */
     private static final Duration SLOTS = Duration.ofMinutes(5);
 
     private final ServerContext on;
     private final Claim claim;
 
-    /** Whether what stands in the data directory's place is this node's to replace. */
+    /** Checks that this node may replace the contents of the data directory. */
     @FunctionalInterface
     public interface Claim {
-        /** @throws OperationFailed when it has to be left alone */
+        /**
+         * Checks the ownership of the data directory.
+         *
+         * @throws OperationFailed if the data must not be touched
+         */
         void check() throws IOException, OperationFailed;
 
-        /** The database system that the copy has to be of, by its identifier; empty: that of the data which it replaces, if there are any. */
+        /**
+         * Returns the system identifier that the clone must have. If empty, it must match the data that it replaces, if
+         * there is any.
+         */
         default Optional<Long> system() {
             return Optional.empty();
         }
@@ -58,10 +68,12 @@ public final class CloneRun {
     }
 
     /**
-     * What stands in the data directory is in nobody's way until the copy is whole: whatever fails before that, it is started again.
+     * Runs the clone. The existing data directory is not changed until the copy is complete, so it can be started again
+     * after any earlier failure.
      *
-     * @param begins is called when nothing speaks against it any more, before the server is stopped
-     * @param stallLimit how long pg_basebackup may copy nothing, which includes the wait for the checkpoint of the upstream
+     * @param begins called once all checks have passed, before the server is stopped
+     * @param stallLimit how long pg_basebackup may copy nothing, which includes the wait for the checkpoint of the
+     *     upstream
      */
     public void run(Upstream upstream, Runnable begins, Duration stallLimit)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -96,7 +108,10 @@ public final class CloneRun {
         replaced.tell(upstream, aside);
     }
 
-    /** After an upgrade of PostgreSQL the WAL of the old data says nothing about the new ones. */
+    /**
+     * Returns true if the existing data belongs to the same database system as the clone. After a major upgrade, the
+     * WAL of the old data says nothing about the new data.
+     */
     private boolean isOfOneSystem() {
         Optional<Long> present = DataDirectoryLook.systemIdentifier(on.files());
         return claim.system().isEmpty() || present.isEmpty() || present.equals(claim.system());
@@ -113,7 +128,8 @@ public final class CloneRun {
         incomplete.begin(layout);
         try (ProgressNote note = on.problems().progressOf("clone")) {
             List<String> arguments = arguments(upstream, fresh, layout, Deadline.in(stallLimit));
-            // Not the work of its processes: the one that streams WAL keeps writing when the copy hangs.
+            // Measure the copied bytes, not the activity of the processes: the one that streams WAL keeps writing when
+            // the copy hangs.
             TransferProgress progress = new TransferProgress(note);
             Deadline deadline = Deadline.afterStall(stallLimit, () -> {
                 if (progress.measure().isEmpty()) {
@@ -128,7 +144,7 @@ public final class CloneRun {
             new StandingFence(fresh).restore();
             new WalSegments(fresh.resolve(ServerFiles.WAL)).markArchived(on.writer());
             new ManagedFiles(on).cleanAutoConfig(fresh);
-            // The copy may have taken hours, and somebody may have given the node up meanwhile.
+            // The copy may have taken hours, and an operator may have detached the node's data in the meantime.
             claim.check();
         } catch (IOException | SQLException | OperationFailed e) {
             incomplete.removeAbandoned();
@@ -137,8 +153,9 @@ public final class CloneRun {
     }
 
     /**
-     * A standby whose rewind did not help runs again by now. In an unfinished directory nobody is asked: a server that an agent was
-     * just starting when it was lost may never come as far as to answer, and has nothing to lose.
+     * Stops the standby, which is running again by now if a rewind has failed. A server in an unfinished directory is
+     * killed without being queried: one that an agent was starting when it crashed may never respond, and has no data
+     * worth keeping.
      */
     private ServerSnapshot stopStandby(Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -149,7 +166,7 @@ public final class CloneRun {
         try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
             if (!SessionLook.of(session).isInRecovery()) {
                 throw new OperationFailed(
-                        "a server that accepts writes runs in the data directory: it is left as it is");
+                        "a server that accepts writes is running in the data directory; it is left untouched");
             }
         } catch (SQLException e) {
             if (!isUnfinished) {
@@ -167,8 +184,7 @@ public final class CloneRun {
 
     private void endUnfinished(Deadline deadline) throws OperationFailed {
         if (!on.processes().endAll(deadline.atMost(STOP).remaining())) {
-            throw new OperationFailed("the server of an unfinished data directory does not end: processes "
-                    + on.processes().all());
+            throw new OperationFailed("could not kill the server in the unfinished data directory: processes " + on.processes().all());
         }
     }
 
@@ -183,7 +199,7 @@ public final class CloneRun {
                 "--wal-method=stream",
                 "--checkpoint=fast",
                 "--progress",
-                // An overloaded primary may be too slow to ask for a reply within wal_sender_timeout.
+                // An overloaded primary may be too slow to request a reply within wal_sender_timeout.
                 "--status-interval=1",
                 "--no-password"));
         arguments.addAll(layout.arguments());
@@ -194,8 +210,9 @@ public final class CloneRun {
     }
 
     /**
-     * With this node's slot, the upstream keeps the WAL that follows the clone until the node streams. One that PostgreSQL has given up is of
-     * no use, and ends a copy from version 18 on; the upstream's agent makes it anew.
+     * Returns true if this node's replication slot can be used for the clone. With the slot, the upstream retains the
+     * WAL that follows the clone until the node streams. An invalidated slot is useless, and aborts the copy since
+     * PostgreSQL 18; the upstream's agent recreates it.
      */
     private boolean hasFreeSlot(Upstream upstream, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
@@ -210,7 +227,7 @@ public final class CloneRun {
                 if (!isTaken || release.hasPassed()) {
                     return !isTaken && !slot.isEmpty() && !slot.get(0).get(1).equals(Optional.of("lost"));
                 }
-                // The sender of the server that was just stopped.
+                // The slot is still held by the WAL sender for the server that was just stopped.
                 Thread.sleep(POLL.toMillis());
             }
         }

@@ -11,7 +11,9 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Optional;
 
-/** Puts a new directory into the data directory's place; what stood there is kept beside it under another name. */
+/**
+ * Replaces the data directory with a new directory. The previous contents are retained next to it under another name.
+ */
 public final class DirectoryPlaces {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
@@ -22,12 +24,16 @@ public final class DirectoryPlaces {
         this.on = on;
     }
 
-    /** UTC, in names of what is kept aside. */
+    /** Returns the current UTC time, formatted for the names of retained directories. */
     public static String timeOfDay() {
         return TIME.format(Instant.now());
     }
 
-    /** @throws OperationFailed if the data directory cannot be renamed, before anything has been changed */
+    /**
+     * Checks that the data directory can be renamed.
+     *
+     * @throws OperationFailed if it cannot, before anything has been changed
+     */
     public void requireRenamable() throws IOException, OperationFailed {
         Path data = on.files().data();
         Path parent = data.getParent();
@@ -38,16 +44,15 @@ public final class DirectoryPlaces {
         boolean isMountPoint = Files.exists(data)
                 && !Files.getAttribute(data, "unix:dev").equals(Files.getAttribute(parent, "unix:dev"));
         if (isMountPoint) {
-            throw new OperationFailed("the data directory " + data + " is a mount point, so that no other directory can"
-                    + " take its place: use a directory inside of it, such as " + data.resolve("data"));
+            throw new OperationFailed("the data directory " + data + " is a mount point, so it cannot be replaced by another" + " directory; use a subdirectory, such as " + data.resolve("data"));
         }
         if (!Files.isWritable(parent)) {
             throw new OperationFailed(
-                    "the agent may not rename directories in " + parent + ": its user needs the right to write there");
+                    "the agent cannot rename directories in " + parent + ": its user needs write permission there");
         }
     }
 
-    /** Returns where the content is now; empty when there was none. */
+    /** Renames the data directory to retain its contents. Returns the new path, or empty if the directory was empty. */
     Optional<Path> moveAside() throws IOException, OperationFailed {
         requireRenamable();
         Path data = on.files().data();

@@ -12,12 +12,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a rejoin discards, as a file for people and programs: lines of {@code name: value}, some names more than once.
+ * A summary of the WAL that a rejoin discards, stored as a file for operators and programs. The file has lines of
+ * {@code name: value}, and some names occur more than once.
  *
- * @param cause such as {@code rewind to node-b}
- * @param systemIdentifier unsigned, as text
- * @param missingSegments files that were no longer there to be kept
- * @param gap why the contents are not everything; empty when they are
+ * @param cause the operation, such as {@code rewind to node-b}
+ * @param systemIdentifier the system identifier, as unsigned text
+ * @param missingSegments the number of segments that no longer existed and could not be retained
+ * @param gap the reason why the contents are incomplete; empty if they are complete
  */
 record DivergenceSummary(
         String node,
@@ -30,16 +31,16 @@ record DivergenceSummary(
         Optional<String> gap) {
     static final String FILE = "summary.txt";
 
-    /** Where the WAL is, if not beside the file. */
+    /** The key of the line that gives the location of the WAL, if it is not next to the summary file. */
     static final String PLACE = "place";
 
     private static final String WHOLE = "whole";
     private static final String HEAD =
-            "# WAL that only this node had, and that is not in the cluster any more. Whole records lie from fork to end:\n# ";
+            "# WAL that only this node had, and that is no longer part of the cluster. Complete records run from fork to end:\n# ";
     private static final String ADVICE =
-            "\n# Bring back by hand what is needed. When nobody needs it any more, remove the directory.\n";
+            "\n# Recover any needed changes manually. Remove the directory when it is no longer needed.\n";
 
-    /** Whether this one holds all WAL that the other one speaks of. */
+    /** Returns true if this summary covers all WAL that the other one describes. */
     boolean covers(DivergenceSummary other) {
         WalPosition end = divergence.end();
         WalPosition wanted = other.divergence.end();
@@ -79,7 +80,9 @@ record DivergenceSummary(
         return text.toString();
     }
 
-    /** Empty when it is not the text of a summary. Lines of names that are not known are passed over. */
+    /**
+     * Parses a summary file. Returns empty if the text is not a valid summary. Lines with unknown names are ignored.
+     */
     static Optional<DivergenceSummary> parse(String text) {
         Map<String, List<String>> values = values(text);
         try {
@@ -101,7 +104,7 @@ record DivergenceSummary(
         }
     }
 
-    /** The value of a line, for who needs no more of it. */
+    /** Returns the value of one line, without parsing the whole summary. */
     static Optional<String> value(String text, String name) {
         return values(text).getOrDefault(name, List.of()).stream().findFirst();
     }
@@ -137,7 +140,7 @@ record DivergenceSummary(
     private static String only(Map<String, List<String>> values, String name) {
         List<String> found = values.getOrDefault(name, List.of());
         if (found.size() != 1) {
-            throw new IllegalArgumentException(name + " stands " + found.size() + " times");
+            throw new IllegalArgumentException(name + " occurs " + found.size() + " times");
         }
         return found.get(0);
     }
@@ -166,7 +169,7 @@ record DivergenceSummary(
         return new WalPosition(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]));
     }
 
-    /** A value stays on its line. */
+    /** Appends one line. Line breaks in the value are replaced by spaces. */
     private static void line(StringBuilder text, String name, Object value) {
         text.append(name)
                 .append(": ")

@@ -26,7 +26,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps aside what a rejoin discards, the WAL that only this node has, with a summary of what was in it. */
+/** Retains the WAL that a rejoin discards, which only this node has, together with a summary of its contents. */
 final class DivergentWal {
     private static final Logger LOG = LoggerFactory.getLogger(DivergentWal.class);
 
@@ -39,10 +39,11 @@ final class DivergentWal {
     }
 
     /**
-     * Before a rewind, with the server shut down cleanly: durable copies. Fails, before anything is discarded, when there is no room for
-     * them. The same WAL is kept once, however often a rewind of it is tried.
+     * Makes durable copies of the divergent WAL before a rewind. The server must have been shut down cleanly. Fails
+     * before anything is discarded if there is not enough disk space. The same WAL is retained only once, however often
+     * the rewind is attempted.
      *
-     * @return what was found; empty when this node has nothing of its own
+     * @return the divergence; empty if this node has no WAL of its own
      */
     Optional<Divergence> keepAside(Upstream upstream, ServerSession session, ServerSnapshot before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -59,7 +60,7 @@ final class DivergentWal {
         if (isKept(first, segments)) {
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
-                    .log("the WAL that the rewind discards is kept aside already");
+                    .log("the WAL that the rewind discards has already been retained");
             return found;
         }
         long needed = segments.size() * segmentBytes;
@@ -73,7 +74,10 @@ final class DivergentWal {
         return found;
     }
 
-    /** Before a clone of a directory that is whole: nothing is copied, because the directory is moved aside with all its WAL. */
+    /**
+     * Summarizes the divergent WAL before a complete data directory is replaced by a clone. Nothing is copied, because
+     * the directory is retained with all its WAL.
+     */
     Optional<DivergenceSummary> describe(
             Upstream upstream, ServerSession session, ServerSnapshot before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -95,21 +99,17 @@ final class DivergentWal {
         return Divergence.between(historyOf(end.timeline()), end, theirs, theirEnd);
     }
 
-    /** Returns whether older copies have to go before there is room. */
+    /** Fails if the copies exceed the quota or the free space. Returns true if older copies must be removed first. */
     private boolean requireRoom(long needed, Divergence divergence) throws IOException, OperationFailed {
-        String what = "the WAL that only this node has, from " + divergence.fork() + " to " + divergence.end() + ", is "
-                + needed + " bytes in whole segments";
+        String what = "the WAL that only this node has, from " + divergence.fork() + " to " + divergence.end() + ", takes " + needed + " bytes in whole segments";
         if (needed > kept.quota()) {
             throw new CloneRequired(
-                    what + ": postgres.divergent_wal_quota allows to keep "
-                            + kept.quota()
-                            + " aside, and nothing was discarded: raise it, or let a clone follow, which keeps the whole data directory");
+                    what + ", but postgres.divergent_wal_quota allows retaining only " + kept.quota() + " bytes. Nothing was discarded; raise the quota, or let the node be cloned, which retains the whole data directory");
         }
         long free = CloneRoom.free(on.files().state(), on.settings().reserved());
         if (free < needed && free + kept.removable(needed) < needed) {
             throw new OperationFailed(
-                    what + ": there is no room to keep it in " + on.files().divergent() + " (" + free
-                            + " bytes are free), and nothing was discarded: remove older ones there, or other files");
+                    what + ", but there is not enough disk space to retain it in " + on.files().divergent() + " (" + free + " bytes are free). Nothing was discarded; remove older copies or other files there");
         }
         return free < needed;
     }
@@ -172,7 +172,10 @@ final class DivergentWal {
                 description.gap());
     }
 
-    /** Every segment is there, with its size: a directory has its final name only after its copies were durable. */
+    /**
+     * Returns true if an existing copy has every segment with its full size. A directory gets its final name only after
+     * its copies are durable.
+     */
     private boolean isKept(DivergenceSummary wanted, List<Path> segments) throws IOException {
         for (KeptAside.Kept copy : kept.copies()) {
             boolean isSame =

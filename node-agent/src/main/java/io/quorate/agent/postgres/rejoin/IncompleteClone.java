@@ -11,12 +11,15 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A copy that is being made beside the data directory, with what lies elsewhere. What is left of one that was broken off holds nothing that the primary has not. */
+/**
+ * Tracks a clone that is being built next to the data directory, including its external WAL and tablespace directories.
+ * The remains of an aborted clone contain nothing that the primary does not have.
+ */
 public final class IncompleteClone {
     private static final Logger LOG = LoggerFactory.getLogger(IncompleteClone.class);
 
     private final ServerContext on;
-    /** Names the directories that the copy has elsewhere. */
+    /** The file that lists the clone's external directories. */
     private final Path list;
 
     public IncompleteClone(ServerContext on) {
@@ -24,7 +27,7 @@ public final class IncompleteClone {
         this.list = on.files().state().resolve("cloning.txt");
     }
 
-    /** Written down before they are made, so that they are found again. */
+    /** Records the clone's directories and then creates them, so that they can be found after a crash. */
     void begin(CloneLayout layout) throws IOException {
         remove();
         String lines = layout.directories().stream().map(path -> path + "\n").collect(Collectors.joining());
@@ -34,7 +37,7 @@ public final class IncompleteClone {
         layout.make(on.writer());
     }
 
-    /** It has become the data directory. */
+    /** Deletes the list of directories once the clone has become the data directory. */
     void end() throws IOException {
         on.writer().delete(list);
     }
@@ -69,7 +72,10 @@ public final class IncompleteClone {
         }
     }
 
-    /** Where the data that it should have replaced are in use again. Nothing fails for it: the next clone tries it, too. */
+    /**
+     * Removes an abandoned clone when the data that it was to replace is in use again. A failure is only logged,
+     * because the next clone also tries to remove it.
+     */
     public void removeIfGivenUp() {
         if (!on.rejoin().isUnderWay()) {
             removeSavedFiles();
@@ -87,12 +93,12 @@ public final class IncompleteClone {
             remove();
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
-                    .log("removed what was left of a clone that was broken off");
+                    .log("removed the remains of an aborted clone");
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .setCause(e)
-                    .log("what is left of a clone that was broken off cannot be removed");
+                    .log("could not remove the remains of an aborted clone");
         }
     }
 }

@@ -10,7 +10,7 @@ import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import java.io.IOException;
 import java.util.List;
 
-/** Makes the first data directory of a cluster. */
+/** Creates the first data directory of a cluster with initdb. */
 public final class Initialisation {
     /** What {@link io.quorate.agent.postgres.datadir.UnfinishedRejoin} calls it. */
     public static final String OPERATION = "initdb";
@@ -25,7 +25,7 @@ public final class Initialisation {
         setInterruptedAside();
         if (DataDirectoryLook.state(on.files(), on.rejoin()) != DataDirectory.EMPTY) {
             throw new OperationFailed(
-                    "initdb needs an empty place, and " + on.files().data() + " is not empty");
+                    "initdb needs an empty directory, but " + on.files().data() + " is not empty");
         }
         on.writer().makeDirectory(on.files().state());
         on.rejoin().begin(OPERATION);
@@ -53,7 +53,7 @@ public final class Initialisation {
         on.rejoin().end();
     }
 
-    /** An initdb that did not end holds nothing that anybody wrote, and can be made again. */
+    /** Moves away the result of an interrupted initdb. It contains no user data, so initdb can simply run again. */
     private void setInterruptedAside() throws IOException, OperationFailed {
         boolean isOurs = on.rejoin().operation().filter(OPERATION::equals).isPresent();
         if (isOurs) {

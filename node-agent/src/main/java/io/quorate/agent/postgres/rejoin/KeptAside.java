@@ -27,14 +27,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What rejoins have discarded and nothing has deleted. Copies of WAL live in the state directory, under a quota: the oldest go when
- * it is passed. Whole data directories stand beside the data directory, are counted, and never deleted by the agent.
+ * Manages the data that rejoins have discarded and that is still retained. Copies of WAL are stored in the state
+ * directory under a quota, and the oldest are removed when it is exceeded. Whole data directories are stored next to
+ * the data directory; the agent counts them but never deletes them.
  */
 public final class KeptAside {
     private static final Logger LOG = LoggerFactory.getLogger(KeptAside.class);
     private static final Pattern OURS = Pattern.compile("[0-9]{8}T[0-9]{6}\\.[0-9]{3}Z");
 
-    /** Under this name a copy is not whole yet; what it copies is then still where it was. */
+    /** The suffix of a copy that is not complete yet. The originals are then still in place. */
     private static final String COPYING = ".copying";
 
     private final ServerFiles files;
@@ -54,17 +55,17 @@ public final class KeptAside {
     }
 
     /**
-     * A directory of copies, or of a summary alone.
+     * A directory with retained WAL, or with only a summary.
      *
-     * @param bytes size of its files
-     * @param text of its summary; empty when there is none
+     * @param bytes the size of its files
+     * @param text the content of its summary; empty if there is none
      */
     record Kept(Path place, long bytes, String text) {
         Optional<DivergenceSummary> summary() {
             return DivergenceSummary.parse(text);
         }
 
-        /** Where the WAL is that the summary speaks of. */
+        /** Returns the location of the WAL that the summary describes. */
         Path wal() {
             return DivergenceSummary.value(text, DivergenceSummary.PLACE)
                     .filter(name -> name.indexOf('\0') < 0)
@@ -77,7 +78,11 @@ public final class KeptAside {
         }
     }
 
-    /** @param bytes empty when nobody has counted them */
+    /**
+     * A retained data directory.
+     *
+     * @param bytes its size; empty if it has not been measured
+     */
     public record Moved(Path place, Optional<Long> bytes) {}
 
     long quota() {
@@ -88,7 +93,7 @@ public final class KeptAside {
         return index;
     }
 
-    /** Oldest first. */
+    /** Returns the retained copies of WAL, oldest first. */
     List<Kept> copies() throws IOException {
         List<Kept> found = new ArrayList<>();
         for (Path place :
@@ -99,7 +104,7 @@ public final class KeptAside {
         return found;
     }
 
-    /** Oldest first. */
+    /** Returns the retained data directories, oldest first. */
     public List<Moved> movedDirectories() throws IOException {
         Map<String, Long> sizes = index.movedBytes();
         String prefix = files.beside(".moved-").getFileName() + "";
@@ -112,7 +117,7 @@ public final class KeptAside {
                         .toList();
     }
 
-    /** A place for copies that are being made; {@link #settle} makes it one of {@link #copies}. */
+    /** Creates a directory for copies in progress. {@link #settle} makes it one of the {@link #copies}. */
     Path beginCopies() throws IOException {
         Path place = files.divergent().resolve(DirectoryPlaces.timeOfDay() + COPYING);
         writer.makeDirectory(place);
@@ -128,9 +133,10 @@ public final class KeptAside {
     }
 
     /**
-     * The oldest copies go until so many more bytes fit under the quota. What is gone stays in the log and the index.
+     * Removes the oldest copies until the given number of additional bytes fits under the quota. Each removal is
+     * recorded in the agent log and the index.
      *
-     * @param spared is not removed whatever the quota: those that have just been made
+     * @param spared the copy that was just made, which is never removed
      */
     void removeBeyondQuota(long moreBytes, Optional<Path> spared) throws IOException {
         List<Kept> copies = copies();
@@ -140,8 +146,7 @@ public final class KeptAside {
                 return;
             }
             if (holdsWal(oldest) && !spared.equals(Optional.of(oldest.place()))) {
-                String why = "the copies of discarded WAL took " + total
-                        + " bytes, more than postgres.divergent_wal_quota (" + quota + ")";
+                String why = "the copies of discarded WAL used " + total + " bytes, more than postgres.divergent_wal_quota (" + quota + ")";
                 index.removed(oldest.name(), oldest.bytes(), why);
                 remove(oldest.place());
                 LOG.atWarn()
@@ -156,7 +161,7 @@ public final class KeptAside {
         }
     }
 
-    /** Bytes that {@link #removeBeyondQuota} would free. */
+    /** Returns the number of bytes that {@link #removeBeyondQuota} would free. */
     long removable(long moreBytes) throws IOException {
         List<Kept> copies = copies();
         long total = moreBytes + copies.stream().mapToLong(Kept::bytes).sum();
@@ -170,22 +175,29 @@ public final class KeptAside {
         return freed;
     }
 
-    /** Whatever it holds, after a loss of power too. */
+    /** Reads a file leniently, because it may contain invalid bytes after a power failure. */
     private static String read(Path file) throws IOException {
         return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     }
 
-    /** A summary of a directory that was moved aside takes next to nothing. */
+    /** Returns true if the directory contains WAL. The summary of a retained data directory takes almost no space. */
     private static boolean holdsWal(Kept kept) {
         return kept.wal().equals(kept.place());
     }
 
-    /** What cannot be read does not count: PostgreSQL's user may not look into {@code lost+found}, and the server may remove WAL meanwhile. */
+    /**
+     * Returns the total size of the files in a directory. Unreadable entries are skipped: the PostgreSQL user may not
+     * read {@code lost+found}, and the server may remove WAL concurrently.
+     */
     public static long bytesBelow(Path directory) throws IOException {
         return bytesBelow(directory, List.of());
     }
 
-    /** @param without directories below it that count for somebody else */
+    /**
+     * Returns the total size of the files in a directory.
+     *
+     * @param without the subdirectories to exclude, because they belong to other data
+     */
     static long bytesBelow(Path directory, Collection<Path> without) throws IOException {
         AtomicLong bytes = new AtomicLong();
         Files.walkFileTree(directory, new SimpleFileVisitor<>() {
@@ -208,10 +220,13 @@ public final class KeptAside {
         return bytes.get();
     }
 
-    /** What an interrupted attempt has left. Its rewind never began, so the originals are where they were. */
+    /**
+     * Removes the copies that an interrupted attempt has left. Its rewind never began, so the originals are still in
+     * place.
+     */
     void removeUnfinishedCopies() throws IOException {
         for (Path place : directories(files.divergent(), name -> name.endsWith(COPYING))) {
-            LOG.atInfo().log("removing copies that were never finished, and discarded nothing: {}", place);
+            LOG.atInfo().log("removing unfinished copies of WAL; the originals were not discarded: {}", place);
             remove(place);
         }
     }

@@ -16,7 +16,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** What was kept aside, moved and removed, and when: a line for each, in a file that stays when what it names is gone. */
+/**
+ * Records what was retained, moved and removed, and when. The file has one line per event, and remains after the data
+ * that it names is gone.
+ */
 public final class KeptIndex {
     private static final int MOST_LINES = 1000;
     private static final String MOVED = "moved";
@@ -39,12 +42,12 @@ public final class KeptIndex {
         add("removed", name, fileBytes, why);
     }
 
-    /** A whole data directory, now under this name. */
+    /** Records that a whole data directory was retained under this path. */
     public void moved(Path place, long fileBytes) throws IOException {
         add(MOVED, String.valueOf(place.getFileName()), fileBytes, "a whole data directory, in " + place);
     }
 
-    /** Sizes of the directories that were moved aside, by name. */
+    /** Returns the sizes of the retained data directories, by name. */
     Map<String, Long> movedBytes() throws IOException {
         Map<String, Long> sizes = new HashMap<>();
         StateFile.skipDamagedLines(file, UTF_8, KeptIndex::parseMoved)

@@ -12,7 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Says what has been kept aside for as long as it is there, also after a restart of the agent. */
+/** Reports retained WAL and data directories for as long as they exist, including across agent restarts. */
 public final class KeptReport {
     private static final String WAL = "divergent WAL";
     private static final String DIRECTORIES = "moved directories";
@@ -32,7 +32,10 @@ public final class KeptReport {
         return new KeptReport(on.files(), KeptAside.of(on), on.problems());
     }
 
-    /** Looks anew. Reads a few small files; not for a thread that must not wait for a disk. */
+    /**
+     * Updates the report. It reads a few small files, so it must not be called from a thread that cannot wait for the
+     * disk.
+     */
     public void refresh() {
         try {
             problems.note(WAL, ProblemCode.WAL_DISCARDED, wal());
@@ -43,7 +46,7 @@ public final class KeptReport {
             problems.report(
                     WAL,
                     ProblemCode.RETAINED_DATA_UNREADABLE,
-                    List.of("what rejoins have kept aside cannot be looked at: " + e + "; see " + files.divergent()));
+                    List.of("could not list the data that rejoins have retained: " + e + "; see " + files.divergent()));
         }
     }
 
@@ -59,8 +62,7 @@ public final class KeptReport {
                 .map(KeptReport::sentence)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (older > 0) {
-            sentences.add(older + " more, older, that rejoins discarded: see "
-                    + files.divergent().resolve("index.txt"));
+            sentences.add(older + " older copies of discarded WAL are also retained; see " + files.divergent().resolve("index.txt"));
         }
         return sentences;
     }
@@ -69,10 +71,8 @@ public final class KeptReport {
         String what = kept.summary()
                 .map(summary ->
                         "a " + summary.cause() + " at " + summary.keptAt() + " discarded " + WalWords.of(summary))
-                .orElse("WAL that only this node had was discarded (its summary cannot be read)");
-        return what + "; it is kept in " + kept.wal() + ", described in "
-                + kept.place().resolve(DivergenceSummary.FILE)
-                + ": bring back by hand what is needed, then remove " + kept.wal();
+                .orElse("WAL that only this node had was discarded (its summary could not be read)");
+        return what + "; the WAL is retained in " + kept.wal() + " and described in " + kept.place().resolve(DivergenceSummary.FILE) + ". Recover any needed changes manually, then remove " + kept.wal();
     }
 
     private List<String> directories() throws IOException {
@@ -90,15 +90,15 @@ public final class KeptReport {
             places.add(place(directory.place()));
         }
         String count = moved.size() == 1
-                ? "a data directory that was moved aside is kept"
-                : moved.size() + " data directories that were moved aside are kept";
-        return List.of(count + " (" + (isCounted ? "" : "at least ") + WalWords.size(bytes) + "): "
-                + String.join(", ", places)
-                + (moved.size() > NAMED ? " and others" : "")
-                + "; the agent never deletes one: remove what nobody needs any more");
+                ? "a previous data directory is retained"
+                : moved.size() + " previous data directories are retained";
+        return List.of(count + " (" + (isCounted ? "" : "at least ") + WalWords.size(bytes) + "): " + String.join(", ", places) + (moved.size() > NAMED ? " and others" : "") + "; the agent never deletes retained directories, so remove those that are no longer needed");
     }
 
-    /** A standby replays CREATE TABLESPACE into a directory that exists already, and the agent cannot prevent that. */
+    /**
+     * Returns a problem for each tablespace that shares a directory with retained data. A standby replays CREATE
+     * TABLESPACE into a directory that already exists, and the agent cannot prevent that.
+     */
     private List<String> shared() throws IOException {
         return new RetainedDirectories(files)
                 .sharedWith(files.data()).stream()
@@ -109,7 +109,7 @@ public final class KeptReport {
                         .toList();
     }
 
-    /** With what belongs to it elsewhere, which who removes it has to remove as well. */
+    /** Formats the path with its external WAL and tablespace directories, which must be deleted with it. */
     private String place(Path directory) throws IOException {
         Collection<Path> used = new RetainedDirectories(files)
                 .ownedByOthersThan(directory).stream()
@@ -124,12 +124,15 @@ public final class KeptReport {
         return directory + (elsewhere.isEmpty() ? "" : " (with " + String.join(", ", elsewhere) + ")");
     }
 
-    /** The new directory lies in the old one where nothing could be made beside that. */
+    /**
+     * Formats an old directory, excluding the subdirectories that are in use. A new directory is created inside the old
+     * one if it could not be created next to it.
+     */
     static String without(Path old, Collection<Path> used) {
         String inside = used.stream()
                 .filter(each -> each.startsWith(old))
                 .map(Path::toString)
                 .collect(Collectors.joining(" and "));
-        return old + (inside.isEmpty() ? "" : " but for " + inside + ", which is in use");
+        return old + (inside.isEmpty() ? "" : " except " + inside + ", which is in use");
     }
 }

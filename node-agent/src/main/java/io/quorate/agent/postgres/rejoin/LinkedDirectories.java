@@ -10,13 +10,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What belongs to a data directory and lies elsewhere, behind its links: the WAL, and tablespaces. */
+/**
+ * Finds the directories that belong to a data directory through symbolic links: the WAL directory and the tablespaces.
+ */
 public final class LinkedDirectories {
     private static final String TABLESPACES = "pg_tblspc";
 
     private LinkedDirectories() {}
 
-    /** Where its links lead, as far as they do. */
+    /** Returns the targets of the data directory's links, omitting broken links. */
     public static List<Path> targets(Path data) throws IOException {
         List<Path> targets = new ArrayList<>();
         addTarget(data.resolve(ServerFiles.WAL), targets);
@@ -30,7 +32,10 @@ public final class LinkedDirectories {
         return !entries(data.resolve(TABLESPACES), "*").isEmpty();
     }
 
-    /** Only its own: a tablespace's place may hold those of other data directories, too. */
+    /**
+     * Returns the external directories that this data directory owns. A tablespace location may also contain
+     * directories of other data directories, which are excluded.
+     */
     public static List<Path> of(Path data) throws IOException {
         List<Path> all = new ArrayList<>();
         addTarget(data.resolve(ServerFiles.WAL), all);
@@ -47,8 +52,9 @@ public final class LinkedDirectories {
     }
 
     /**
-     * Returns the directory that these data have in the location of a tablespace, if it exists. Each major version has its own there (manual,
-     * section 70.1). Data of an unknown version are taken to own all of them.
+     * Returns the directory that this data has in the location of a tablespace, if it exists. Each major version has
+     * its own directory there (PostgreSQL manual, section 70.1). Data of an unknown version is assumed to own all of
+     * them.
      */
     public static List<Path> inTablespace(Path data, Path link) throws IOException {
         String version =
@@ -56,15 +62,16 @@ public final class LinkedDirectories {
         return entries(destination(link), "PG_" + version + "*");
     }
 
-    /** Returns the target of a link, or the path itself if it is no link. */
+    /** Returns the target of a symbolic link, or the path itself if it is not a link. */
     public static Path destination(Path path) throws IOException {
         return Files.isSymbolicLink(path) ? target(path) : path;
     }
 
     /**
-     * What lies in the places of its tablespaces and belongs to other data, such as those that an upgrade has kept.
+     * Returns the entries in the tablespace locations that belong to other data, such as data that an upgrade has
+     * retained.
      *
-     * @param release major release of these data
+     * @param release the major version of this data
      */
     static List<Path> ofOthers(Path data, int release) throws IOException {
         List<Path> all = new ArrayList<>();

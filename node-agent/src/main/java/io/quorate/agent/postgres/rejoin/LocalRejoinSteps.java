@@ -23,19 +23,25 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Implements {@link RejoinSteps} for the PostgreSQL on this machine. */
+/** Implements {@link RejoinSteps} for the PostgreSQL server on this machine. */
 public final class LocalRejoinSteps implements RejoinSteps {
     private static final Logger LOG = LoggerFactory.getLogger(LocalRejoinSteps.class);
     private static final Duration QUESTION = Duration.ofSeconds(3);
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** A primary with any load writes past an incomplete record in this time. That saves the restart if the record is within one segment. */
+    /**
+     * How long to wait before restarting a standby. A primary with any load writes past an incomplete record in this
+     * time, which avoids the restart if the record is within one segment.
+     */
     private static final Duration BEFORE_RESTART = Duration.ofMillis(1500);
 
     private final ServerContext on;
     private final Takeover takeover;
 
-    /** Verifies that the data directory is this node's to change, and kills programs that an earlier agent left working in it. */
+    /**
+     * Verifies that this node may change the data directory, and kills programs that an earlier agent left running in
+     * it.
+     */
     @FunctionalInterface
     public interface Takeover {
         void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException;

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The primary that a clone or a rewind takes its data from, tried before anything is stopped for it. */
+/** Checks the primary from which a clone or a rewind takes its data, before anything is stopped. */
 final class RejoinSource {
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
@@ -28,17 +28,17 @@ final class RejoinSource {
         this.deadline = deadline;
     }
 
-    /** What is asked of it in one session. */
+    /** A query that runs in one session on the source. */
     @FunctionalInterface
     interface Question<T> {
         T ask(ServerSession session) throws SQLException, OperationFailed;
     }
 
     /**
-     * That it is a primary, and lets this node in as a copy needs it.
+     * Checks that the source is a primary, and accepts the connections that the copy needs.
      *
-     * @param connections for replication, all at once
-     * @throws NotBegun saying what is missing
+     * @param connections the number of simultaneous replication connections
+     * @throws NotBegun if a requirement is not met
      */
     void requireReady(int connections) throws OperationFailed {
         boolean isStandby = ask(session -> session.isTrue("SELECT pg_is_in_recovery()"));
@@ -53,21 +53,27 @@ final class RejoinSource {
                                 upstream, on.secrets().replicationPassword(), deadline.atMost(CONNECT)));
             }
         } catch (SQLException e) {
-            throw new NotBegun("a connection for replication is missing: " + UpstreamRefusal.words(upstream, e));
+            throw new NotBegun("could not open a replication connection: " + UpstreamRefusal.words(upstream, e));
         } finally {
             taken.forEach(ServerSession::close);
         }
     }
 
-    /** @throws NotBegun when its data are no copy of this node's: its address leads to another cluster */
+    /**
+     * Checks that the source has the same system identifier as this node's data.
+     *
+     * @throws NotBegun if it does not, which means that the address leads to another cluster
+     */
     void requireSameSystem() throws OperationFailed {
         requireSameSystem(ownSystem());
     }
 
     /**
-     * The same for data that may be damaged: what cannot be told speaks against nobody.
+     * Checks the source's system identifier for local data that may be damaged. The check is skipped if the local
+     * identifier cannot be read.
      *
-     * @param expected the cluster's: after an upgrade another one than that of the present data; empty while it is not known
+     * @param expected the cluster's system identifier, which differs from that of the current data after an upgrade;
+     *     empty while it is unknown
      */
     void requireNoOtherSystem(Optional<Long> expected) throws OperationFailed {
         if (ownSystem().isPresent()) {
@@ -75,7 +81,7 @@ final class RejoinSource {
         }
     }
 
-    /** Its major release. */
+    /** Returns the source's PostgreSQL major version. */
     int release() throws OperationFailed {
         return Integer.parseInt(ask(session -> session.text("SHOW server_version_num"))) / 10_000;
     }
@@ -87,12 +93,15 @@ final class RejoinSource {
     private void requireSameSystem(Optional<String> ours) throws OperationFailed {
         String theirs = ask(session -> session.text("SELECT system_identifier FROM pg_control_system()"));
         if (!ours.equals(Optional.of(theirs))) {
-            throw new NotBegun("the data directory has system identifier " + ours.orElse("unknown") + ", node "
-                    + upstream.node() + " has " + theirs + ": they are not copies of one database");
+            throw new NotBegun("the data directory has system identifier " + ours.orElse("unknown") + ", but node " + upstream.node() + " has " + theirs + ": they do not belong to the same database system");
         }
     }
 
-    /** @throws NotBegun with its answer, when that is no */
+    /**
+     * Runs a query on the source.
+     *
+     * @throws NotBegun with the source's error, if the connection or the query fails
+     */
     <T> T ask(Question<T> question) throws OperationFailed {
         try (ServerSession session =
                 on.sessions().openUpstream(upstream, on.secrets().replicationPassword(), deadline.atMost(CONNECT))) {

@@ -12,18 +12,23 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Which table a file belongs to, by this node's own catalogs: the upstream's do not know what was made here alone. */
+/**
+ * Maps relation files to table names, using this node's own catalogs. The upstream's catalogs lack the tables that were
+ * created only on this node.
+ */
 record RelationNames(Map<RelationFile, String> names) {
     private static final Logger LOG = LoggerFactory.getLogger(RelationNames.class);
     static final RelationNames NONE = new RelationNames(Map.of());
 
-    /** Names are a comfort: nobody waits long for them. */
+    /** The time limit, which is short because the names are only a convenience. */
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
     private static final String DATABASES =
             "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY oid LIMIT 50";
 
-    /** An index, and what a table keeps elsewhere, go under the table's name. */
+    /**
+     * Queries the relation files and their names. Indexes and TOAST tables are listed under the name of their table.
+     */
     private static final String RELATIONS = """
             SELECT coalesce(nullif(c.reltablespace, 0), d.dattablespace)
                        || '/' || CASE WHEN c.relisshared THEN 0 ELSE d.oid END || '/' || pg_relation_filenode(c.oid),
@@ -39,7 +44,9 @@ record RelationNames(Map<RelationFile, String> names) {
 
     private static final int MOST_PER_DATABASE = 20_000;
 
-    /** Limits the names of all databases to about 12 MB of heap. Other relations appear in the summary by number. */
+    /**
+     * The limit on the names of all databases, about 12 MB of heap. Other relations appear in the summary by number.
+     */
     private static final int MOST_NAMES = 60_000;
 
     private static final String CATALOG = ".pg_catalog.";
@@ -48,7 +55,7 @@ record RelationNames(Map<RelationFile, String> names) {
         names = Map.copyOf(names);
     }
 
-    /** Asks the server while it still runs. What cannot be asked is left out. */
+    /** Queries the names while the server is still running. Names that cannot be queried are omitted. */
     static RelationNames of(ServerContext on, Deadline deadline) {
         Map<RelationFile, String> names = new HashMap<>();
         Deadline end = deadline.atMost(LIMIT);
@@ -72,12 +79,15 @@ record RelationNames(Map<RelationFile, String> names) {
         } catch (SQLException e) {
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
-                    .log("not all names of tables can be asked: {}", e.getMessage());
+                    .log("could not query all table names: {}", e.getMessage());
         }
         return new RelationNames(names);
     }
 
-    /** Such as {@code app.public.orders}; empty when it is not known, or has been dropped since. */
+    /**
+     * Returns the qualified name, such as {@code app.public.orders}, or empty if the relation is unknown or has been
+     * dropped.
+     */
     Optional<String> of(RelationFile file) {
         return Optional.ofNullable(names.get(file));
     }
@@ -87,12 +97,15 @@ record RelationNames(Map<RelationFile, String> names) {
     }
 
     /**
-     * The file of a table, an index or the like, as WAL records name it (manual, section 73.1).
+     * Identifies the file of a table, index or other relation, as WAL records do (PostgreSQL manual, section 73.1).
      *
-     * @param database 0 for what all databases share
+     * @param database the database OID, or 0 for shared relations
      */
     record RelationFile(long tablespace, long database, long file) {
-        /** Numbers below are those of initdb: PostgreSQL's own catalogs, while nobody has rewritten them. */
+        /**
+         * The first file number of user objects. Lower numbers belong to the system catalogs that initdb created,
+         * unless they have been rewritten.
+         */
         private static final long FIRST_OF_USERS = 16384;
 
         static RelationFile parse(String text) {

@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data directory that a clone replaces: it is moved aside with all its WAL, and what it alone held is described as long as that can
- * be told. A clone never fails for the description, because nothing is lost without it.
+ * Handles the data directory that a clone replaces. It is retained with all its WAL, and the WAL that only this node
+ * had is summarized if possible. A failure to summarize never fails the clone, because no data is lost without the
+ * summary.
  */
 final class ReplacedDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(ReplacedDirectory.class);
@@ -36,9 +37,9 @@ final class ReplacedDirectory {
     }
 
     /**
-     * Written down before the first change, so that a clone that is interrupted and repeated still has it. An unfinished directory, or
-     * one that was not shut down cleanly, cannot be described any more: what an earlier attempt wrote stands. A directory may have to be
-     * replaced for the very file that its description needs.
+     * Writes the summary before the first change, so that it survives an interrupted and repeated clone. A directory
+     * that is unfinished, or was not shut down cleanly, can no longer be summarized, so the summary of an earlier
+     * attempt is kept. The very file that the summary needs may be the reason why the directory is being replaced.
      */
     void describe(Upstream upstream, ServerSnapshot before, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
@@ -58,17 +59,17 @@ final class ReplacedDirectory {
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
                     .log(
-                            "whether the data directory that is to be replaced holds WAL that no other has is not known: {}",
+                            "could not determine whether the data directory to be replaced contains WAL that no other node has: {}",
                             e.toString());
         }
     }
 
-    /** What an earlier attempt wrote is not about these data. */
+    /** Deletes the summary of an earlier attempt, which does not describe this data. */
     void forget() throws IOException {
         on.writer().delete(pending);
     }
 
-    /** The description follows the directory to its new place. */
+    /** Stores the summary together with the new path of the retained directory. */
     void settle(Optional<Path> aside) throws IOException {
         if (aside.isEmpty() || Files.notExists(pending)) {
             return;
@@ -87,18 +88,21 @@ final class ReplacedDirectory {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("operation", "clone")
-                    .log("a clone discards {}; it is in {}", WalWords.of(summary.get()), aside.get());
+                    .log("the clone discards {}; it is retained in {}", WalWords.of(summary.get()), aside.get());
         }
     }
 
-    /** After the clone, which has succeeded whatever happens here: how much was moved, and where it is. */
+    /**
+     * Reports the size and location of the retained directory. The clone has already succeeded, so a failure here is
+     * only logged.
+     */
     void tell(Upstream upstream, Optional<Path> aside) {
         LOG.atInfo()
                 .addKeyValue("node", on.settings().node())
                 .addKeyValue("upstream", upstream.node())
                 .log(
-                        "cloned; what stood here before: {}",
-                        aside.map(Path::toString).orElse("nothing"));
+                        "clone completed; previous data directory: {}",
+                        aside.map(Path::toString).orElse("none"));
         try {
             if (aside.isPresent()) {
                 long bytes = KeptAside.bytesBelow(aside.get());
@@ -112,7 +116,7 @@ final class ReplacedDirectory {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .setCause(e)
-                    .log("the directory that was moved aside cannot be counted");
+                    .log("could not measure the size of the retained data directory");
         }
         KeptReport.of(on).refresh();
     }

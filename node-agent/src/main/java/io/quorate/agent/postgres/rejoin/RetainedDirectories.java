@@ -16,9 +16,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The data directories of this node that must stay intact, and the tablespace and WAL directories that they own. They are the present data
- * directory and those that a restore, an upgrade or a clone has retained. Every operation that deletes or writes outside of a data directory
- * consults this class first.
+ * Lists the data directories of this node that must stay intact, and the tablespace and WAL directories that they own.
+ * These are the current data directory and those that a restore, an upgrade or a clone has retained. Every operation
+ * that deletes or writes outside a data directory consults this class first.
  */
 public final class RetainedDirectories {
     private final ServerFiles files;
@@ -28,9 +28,9 @@ public final class RetainedDirectories {
     }
 
     /**
-     * A directory behind a link of a data directory.
+     * A directory that a data directory refers to through a symbolic link.
      *
-     * @param path without symbolic links
+     * @param path the real path, without symbolic links
      */
     public record Owned(Path owner, Path path) {}
 
@@ -44,7 +44,7 @@ public final class RetainedDirectories {
         return false;
     }
 
-    /** Deletes a directory of abandoned data, unless it is or contains a directory that other data own. */
+    /** Deletes a directory of abandoned data, unless it is or contains a directory that other data owns. */
     public void removeUnlessOwned(Path directory) throws IOException {
         if (Files.notExists(directory)) {
             return;
@@ -68,7 +68,10 @@ public final class RetainedDirectories {
                 .findFirst();
     }
 
-    /** Returns a directory of retained data that lies where a link of the present data leads. pg_rewind would delete it. */
+    /**
+     * Returns a directory of retained data that is inside the target of one of the current data's links. pg_rewind
+     * would delete it.
+     */
     public Optional<Owned> belowLinksOfPresent() throws IOException {
         List<Owned> others = ownedByOthersThan(files.data());
         for (Path target : LinkedDirectories.targets(files.data())) {
@@ -83,13 +86,13 @@ public final class RetainedDirectories {
         return Optional.empty();
     }
 
-    /** Returns the data directories that were moved aside, oldest first. */
+    /** Returns the retained data directories, oldest first. */
     public List<Path> moved() throws IOException {
         String prefix = String.valueOf(files.beside(".moved-").getFileName());
         return siblings(sibling -> String.valueOf(sibling.getFileName()).startsWith(prefix));
     }
 
-    /** Returns the newest directory of a database system among those that were moved aside. */
+    /** Returns the newest retained data directory of a database system. */
     public Optional<Path> copyOf(long system) throws IOException {
         return moved().stream()
                 .filter(copy -> DataDirectoryLook.systemIdentifier(new ServerFiles(copy, files.state()))
@@ -104,7 +107,10 @@ public final class RetainedDirectories {
         return all;
     }
 
-    /** Adds what an operator has moved aside, such as {@code data.old}. The working directories of the agent are disposable. */
+    /**
+     * Returns all data directories, including those that an operator has renamed, such as {@code data.old}. The agent's
+     * working directories are excluded, because they are disposable.
+     */
     private List<Path> includingCopies() throws IOException {
         List<Path> known = all();
         List<Path> working =

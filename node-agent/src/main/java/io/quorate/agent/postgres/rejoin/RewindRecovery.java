@@ -36,7 +36,9 @@ final class RewindRecovery {
     /** How long a consistent server may make no progress towards the source's timeline. It keeps running afterwards. */
     private static final Duration JOIN_STALL = Duration.ofSeconds(30);
 
-    /** The WAL that the logical slots need came with the rewind. */
+    /**
+     * The time limit for copying the logical slots. It is short because the WAL that they need came with the rewind.
+     */
     private static final Duration SLOTS = Duration.ofSeconds(10);
 
     private final ServerContext on;
@@ -94,8 +96,8 @@ final class RewindRecovery {
     }
 
     /**
-     * pg_rewind ignores WAL that a standby has received but not replayed. The next start would replay it, and the standby would then have diverged.
-     * Copies of it have been kept by now.
+     * Discards WAL that the standby has received but not replayed, which pg_rewind ignores. The next start would replay
+     * it, and the standby would then have diverged. Copies of that WAL have already been retained.
      */
     private void discardUnreplayed(Divergence divergence, Timeline theirs)
             throws IOException, OperationFailed, InterruptedException {
@@ -121,7 +123,10 @@ final class RewindRecovery {
         return on.programs().controlData(on.files().data(), Deadline.in(stallLimit));
     }
 
-    /** A server that is not consistent must not keep running: the agent would wait for it, and could not change its upstream. */
+    /**
+     * Kills a server that is not consistent. If it kept running, the agent would wait for it and could not change its
+     * upstream.
+     */
     private void killUnless(boolean isConsistent) {
         if (!isConsistent && !on.processes().endAll(END_LIMIT)) {
             LOG.atError()

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Whether there is room for what a rewind copies. That is all WAL that the source holds, also what the target has no use for; a volume that fills
- * up half-way leaves data that only a clone can replace. Files of the database that have grown are not counted.
+ * Checks that there is enough disk space for what a rewind copies. That is all WAL that the source has, even WAL that
+ * the target does not need. A volume that fills up midway leaves data that only a clone can replace. Relation files
+ * that have grown are not counted.
  */
 final class RewindRoom {
     private static final String SEGMENTS = "SELECT name, (pg_stat_file('pg_wal/' || name, true)).size::text"
@@ -32,7 +33,7 @@ final class RewindRoom {
         room.add(on.settings().reserved());
         Optional<String> shortage = room.shortage();
         if (shortage.isPresent()) {
-            throw new OperationFailed("there is no room for the WAL that pg_rewind copies: " + shortage.get());
+            throw new OperationFailed("not enough disk space for the WAL that pg_rewind copies: " + shortage.get());
         }
     }
 }

@@ -46,7 +46,7 @@ public final class RewindRun {
     private static final Duration POLL = Duration.ofMillis(100);
     private static final String START_TIME = "SELECT extract(epoch FROM pg_postmaster_start_time())::text";
 
-    /** Fails for a role that lacks one of the functions that pg_rewind calls. */
+    /** A query that fails if the role may not execute one of the functions that pg_rewind calls. */
     private static final String RIGHTS = "SELECT (SELECT count(*) FROM pg_ls_dir('.', true, false))::text,"
             + " (SELECT size FROM pg_stat_file('PG_VERSION', true))::text,"
             + " length(pg_read_binary_file('PG_VERSION'))::text,"
@@ -60,7 +60,11 @@ public final class RewindRun {
     private final Duration stallLimit;
     private final SavedFiles saved;
 
-    /** @param stallLimit how long any step may go without progress */
+    /**
+     * Creates a rewind against the given upstream.
+     *
+     * @param stallLimit how long any step may go without progress
+     */
     public RewindRun(ServerContext on, Upstream upstream, Duration stallLimit) {
         this.on = on;
         this.upstream = upstream;
@@ -105,7 +109,7 @@ public final class RewindRun {
         attempt(note -> resume(state, note));
     }
 
-    /** Gives up an interrupted rewind for a clone, so that it is not resumed if the clone fails. */
+    /** Abandons an interrupted rewind in favor of a clone, so that it is not resumed if the clone fails. */
     static void abandon(ServerContext on) throws IOException {
         if (on.rejoin().resumeState().isPresent()) {
             keepUnarchivedWal(on);
@@ -161,23 +165,26 @@ public final class RewindRun {
         }
     }
 
-    /** pg_rewind removes whatever else it finds in their locations, and in that of a linked pg_wal. */
+    /**
+     * Fails if other data is stored in the tablespace locations or in a linked pg_wal, because pg_rewind removes
+     * everything else that it finds there.
+     */
     private void requireOwnTablespaces() throws IOException, OperationFailed {
         int release = DataDirectoryLook.majorVersion(on.files().data()).orElse(0);
         List<Path> others =
                 new ArrayList<>(LinkedDirectories.ofOthers(on.files().data(), release));
         new RetainedDirectories(on.files()).belowLinksOfPresent().ifPresent(owned -> others.add(owned.path()));
         if (!others.isEmpty()) {
-            throw new CloneRequired("pg_rewind would remove " + others.get(0)
-                    + ", which belongs to data that were kept. This node will be cloned");
+            throw new CloneRequired("pg_rewind would remove " + others.get(0) + ", which belongs to retained data. This node will be cloned");
         }
     }
 
     /**
-     * Checks the source, and waits for its first checkpoint after a promotion. Until then its control file names the previous timeline.
+     * Checks the source, and waits for its first checkpoint after a promotion. Until then its control file names the
+     * previous timeline.
      *
      * @return the time at which the source was started
-     * @throws NotBegun saying what is missing
+     * @throws NotBegun if a requirement is not met
      */
     private String requireSource(ProgressNote note) throws IOException, OperationFailed, InterruptedException {
         new ManagedFiles(on).writePassFile();
@@ -283,7 +290,10 @@ public final class RewindRun {
         }
     }
 
-    /** pg_rewind needs a target that was shut down cleanly; its own crash recovery would be stopped by the fence. */
+    /**
+     * Stops the server cleanly, running crash recovery first if necessary. pg_rewind needs a target that was shut down
+     * cleanly, and its own crash recovery would be blocked by the fence.
+     */
     private ServerSnapshot stopCleanly() throws IOException, OperationFailed, InterruptedException {
         return new TargetShutdown(on, stallLimit).run();
     }

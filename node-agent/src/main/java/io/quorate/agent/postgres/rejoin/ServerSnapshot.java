@@ -12,16 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a server in recovery tells and its files do not, asked before it is stopped to be rewound or cloned.
+ * The information that only a running standby can provide, queried before it is stopped for a rewind or a clone.
  *
- * @param end up to where it had received or replayed, which may lie behind what its control file will tell; empty when it did not say
+ * @param end the position up to which it had received or replayed WAL, which may be later than the one in its control
+ *     file; empty if it did not respond
  */
 record ServerSnapshot(RelationNames names, Optional<WalPosition> end) {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSnapshot.class);
     private static final Duration ONE_ANSWER = Duration.ofSeconds(2);
     static final ServerSnapshot NOTHING = new ServerSnapshot(RelationNames.NONE, Optional.empty());
 
-    /** Of a server that does not run, or does not answer, nothing is known. */
+    /** Queries the server. The snapshot is empty if the server is not running or does not respond. */
     static ServerSnapshot of(ServerContext on, Deadline deadline) {
         if (on.processes().postmaster().isEmpty()) {
             return NOTHING;
@@ -31,12 +32,15 @@ record ServerSnapshot(RelationNames names, Optional<WalPosition> end) {
         } catch (SQLException e) {
             LOG.atInfo()
                     .addKeyValue("node", on.settings().node())
-                    .log("the server does not answer before it is stopped: {}", e.getMessage());
+                    .log("could not query the server before stopping it: {}", e.getMessage());
             return NOTHING;
         }
     }
 
-    /** The end that the control file tells, or the one seen before the stop, if it lies further on the same timeline. */
+    /**
+     * Returns the end of the WAL from the control file, or the one seen before the stop if that is later on the same
+     * timeline.
+     */
     WalPosition endOr(WalPosition recorded) {
         return end.filter(seen -> seen.timeline().equals(recorded.timeline())
                         && seen.lsn().isAfter(recorded.lsn()))

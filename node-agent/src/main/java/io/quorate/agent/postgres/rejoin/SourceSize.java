@@ -8,11 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How many bytes pg_basebackup will copy, without the WAL. It leaves out the same as {@code basebackup.c}. Counted with the functions that
- * pg_rewind may call on its source, so that the role of the nodes needs no other right.
+ * Estimates how many bytes pg_basebackup will copy, excluding the WAL. It omits the same files as {@code basebackup.c}.
+ * It uses only the functions that pg_rewind may call on its source, so that the replication role needs no further
+ * privileges.
  */
 public final class SourceSize {
-    /** The main directory, whatever the tablespaces are called. */
+    /** The key of the main data directory, which cannot collide with a tablespace path. */
     public static final String MAIN = "";
 
     private static final String FILES = "WITH RECURSIVE files (path, name, size, isdir) AS ("
@@ -26,8 +27,9 @@ public final class SourceSize {
             + " ('pg_dynshmem', 'pg_notify', 'pg_replslot', 'pg_serial', 'pg_snapshots', 'pg_stat_tmp', 'pg_subtrans', 'pg_wal'))";
 
     /**
-     * Of an unlogged table only the file {@code _init} is copied, of a temporary one none. The files of a relation are brought together by a
-     * sort: looking for the {@code _init} of each file would take minutes in a database of ten thousand.
+     * Sums the file sizes. Only the {@code _init} fork of an unlogged table is copied, and no file of a temporary
+     * table. The files of a relation are grouped by sorting, because searching for the {@code _init} fork of each file
+     * would take minutes in a database with ten thousand relations.
      */
     private static final String QUERY = FILES
             + ", copied AS (SELECT path, name, size, name ~ '^[0-9]+' AND name !~ '_init$'"
@@ -39,10 +41,11 @@ public final class SourceSize {
 
     private SourceSize() {}
 
-    /** By the place of each tablespace; those inside of the main directory count with it. */
+    /** Returns the sizes by tablespace path. Tablespaces inside the data directory count as part of it. */
     public static Map<String, Long> of(ServerSession session) throws SQLException {
         session.execute("SET statement_timeout = 0");
-        // PostgreSQL takes the functions for costly, and would compile for a second what runs for a tenth of one.
+        // PostgreSQL estimates these functions as expensive, and would spend a second compiling a query that runs for a
+        // tenth of one.
         session.execute("SET jit = off");
         Map<String, Long> sizes = new HashMap<>();
         for (List<Optional<String>> row : session.rows(QUERY)) {

@@ -4,12 +4,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a piece of WAL did.
+ * Summarizes the changes in a range of WAL.
  *
- * @param firstCommit time of the first transaction that was committed, as PostgreSQL writes it; empty when none was
- * @param tables those with the most records first, catalogs left out
- * @param moreTables how many more there are
- * @param catalogs how many of PostgreSQL's own tables and indexes were touched: some, whenever tables were made or changed
+ * @param firstCommit the time of the first committed transaction, as PostgreSQL prints it; empty if there was none
+ * @param tables the modified tables, those with the most records first, excluding system catalogs
+ * @param moreTables the number of further tables that are not listed
+ * @param catalogs the number of modified system catalogs and their indexes, which is nonzero whenever tables were
+ *     created or altered
  */
 record WalContents(
         long records,
@@ -26,9 +27,9 @@ record WalContents(
     }
 
     /**
-     * A table with its indexes, or a file whose table is not known.
+     * A modified table with its indexes, or a file whose table is unknown.
      *
-     * @param name database, schema and table, or the numbers of tablespace, database and file
+     * @param name the database, schema and table name, or the tablespace, database and file numbers
      */
     record Touched(String name, long records) {}
 }

@@ -11,9 +11,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Has pg_waldump read the divergent WAL. A rejoin never fails for it: the copies tell the same, to who reads them later. */
+/**
+ * Summarizes the divergent WAL with pg_waldump. A failure never fails the rejoin, because the retained copies can still
+ * be read later.
+ */
 final class WalDump {
-    /** A rejoin does not wait longer for a description. 230 MB of small records were read in 13 s on two busy processors. */
+    /**
+     * The time that a rejoin waits for the summary. 230 MB of small records were read in 13s on two busy processors.
+     */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final ServerContext on;
@@ -23,10 +28,10 @@ final class WalDump {
     }
 
     /**
-     * Whole records from the fork to the end.
+     * The summary of the complete records from the fork to the end.
      *
-     * @param contents what has been read
-     * @param gap why it is not everything; empty when it is
+     * @param contents the summary of what was read
+     * @param gap the reason why not everything was read; empty if it was
      */
     record Description(WalContents contents, Optional<String> gap) {}
 
@@ -66,10 +71,10 @@ final class WalDump {
                 "--end=" + stretch.to());
     }
 
-    /** Its complaint comes after everything that it could read. */
+    /** Describes the failure by pg_waldump's last line, because its error follows all records that it could read. */
     private static String lastLine(ProgramRun run) {
         String output = run.output().strip();
         String last = output.substring(output.lastIndexOf('\n') + 1);
-        return run.isTimedOut() ? "took too long" : "ended with code " + run.exitCode() + ": " + last;
+        return run.isTimedOut() ? "timed out" : "exited with code " + run.exitCode() + ": " + last;
     }
 }

@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Counts what pg_waldump prints, one line for each record; the same form from PostgreSQL 13 to 18. Thread-safe. */
+/**
+ * Counts the records in the output of pg_waldump, which prints one line per record in the same format from PostgreSQL
+ * 13 to 18. This class is thread-safe.
+ */
 final class WalReading {
     private static final Pattern RECORD =
             Pattern.compile("rmgr: (\\S+) .*?, desc: (\\S+)(?: ([0-9-]+ [0-9:.]+ [A-Za-z0-9:+-]+))?.*");
@@ -28,7 +31,7 @@ final class WalReading {
     private Optional<String> firstCommit = Optional.empty();
     private Optional<String> lastCommit = Optional.empty();
 
-    /** What is no record is passed over. */
+    /** Processes one line of output. Lines that are not records are ignored. */
     synchronized void line(String line) {
         Matcher record = RECORD.matcher(line);
         if (!record.lookingAt()) {
@@ -63,7 +66,7 @@ final class WalReading {
         }
     }
 
-    /** What has been read up to now. */
+    /** Returns the summary of the records read so far. */
     synchronized WalContents contents(RelationNames names) {
         Map<String, Long> tables = new HashMap<>();
         long catalogs = 0;

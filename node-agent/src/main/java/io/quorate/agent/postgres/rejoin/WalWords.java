@@ -4,7 +4,7 @@ import io.quorate.agent.postgres.wal.Divergence;
 import java.util.List;
 import java.util.Locale;
 
-/** What was discarded, in words for people. */
+/** Formats descriptions of discarded WAL, and sizes, for messages. */
 public final class WalWords {
     private static final int NAMED = 3;
     private static final String[] UNITS = {"kB", "MB", "GB", "TB"};
@@ -12,7 +12,10 @@ public final class WalWords {
 
     private WalWords() {}
 
-    /** Such as: 304 bytes of WAL that only this node had (timeline 2, 0/3000148 to 0/3000278): 1 transaction committed, in app.public.t. */
+    /**
+     * Describes discarded WAL, for example: 304 bytes of WAL that only this node had (timeline 2, 0/3000148 to
+     * 0/3000278): 1 transaction committed, in app.public.t.
+     */
     static String of(DivergenceSummary summary) {
         Divergence divergence = summary.divergence();
         return divergence.bytes() + " bytes of WAL that only this node had (timeline "
@@ -31,7 +34,7 @@ public final class WalWords {
                 summary.gap().map(why -> "at least " + known + " (" + why + ")").orElse(known);
         return summary.missingSegments() == 0
                 ? gap
-                : gap + "; " + summary.missingSegments() + " of its files were no longer there";
+                : gap + "; " + summary.missingSegments() + " of its segments no longer existed";
     }
 
     private static String transactions(long count) {
@@ -41,7 +44,7 @@ public final class WalWords {
     private static String tables(WalContents contents) {
         List<WalContents.Touched> tables = contents.tables();
         if (tables.isEmpty()) {
-            return contents.catalogs() == 0 ? ", no table touched" : ", only PostgreSQL's own tables touched";
+            return contents.catalogs() == 0 ? ", no table modified" : ", only system catalogs modified";
         }
         String named = String.join(
                 ", ",
@@ -50,7 +53,7 @@ public final class WalWords {
         return ", in " + named + (more == 0 ? "" : " and " + more + " more");
     }
 
-    /** Rounded, for people. */
+    /** Formats a size in bytes, rounded to a suitable unit. */
     public static String size(long bytes) {
         if (bytes < STEP) {
             return bytes + " bytes";

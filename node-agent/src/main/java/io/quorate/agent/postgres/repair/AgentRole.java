@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * {@link ServerSessions#AGENT_ROLE}: made where it is missing, and put right where somebody took its rights. Written on a primary; the standbys
- * get it by WAL.
+ * Determines how to create {@link ServerSessions#AGENT_ROLE} if it is missing, or to restore its privileges if they
+ * were revoked. The repair runs on the primary and is replicated to the standbys.
  */
 final class AgentRole {
     private static final String LOOK = "SELECT rolsuper AND rolcanlogin, NOT rolsuper AND (EXISTS"
@@ -21,8 +21,9 @@ final class AgentRole {
     private AgentRole() {}
 
     /**
-     * Empty when nothing is. One that is no superuser and has members, or owns something, is somebody's: his members, and whoever may call his
-     * functions, would become superusers. So it stays as it is.
+     * Returns the repair that the role needs, or empty if it needs none. A role of this name that is not a superuser
+     * and has members or owns objects belongs to a user, and is left unchanged. Otherwise its members, and the callers
+     * of its functions, would become superusers.
      */
     static Optional<Repair> missing(ServerSession session) throws SQLException {
         List<List<Optional<String>>> found = session.rows(LOOK, ServerSessions.AGENT_ROLE);

@@ -10,16 +10,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The roles, the rights and the database that the cluster needs. What the nodes themselves work with is put right whenever somebody has
- * changed it; the application's role and database are made once, and are their owner's from then on. Not thread-safe.
+ * Creates and repairs the roles, privileges and database that the cluster needs. The roles and privileges that the
+ * nodes use are repaired whenever they have been changed. The application's role and database are created once, and are
+ * left to their owner afterwards. Not thread-safe.
  */
 public final class ClusterRoles {
-    /** A role that is made is granted its rights in the second one. */
+    /**
+     * Two rounds are needed because a role that is created in the first round is granted its privileges in the second.
+     */
     private static final int ROUNDS = 2;
 
     private final ServerConfig settings;
     private final Secrets secrets;
-    /** The stored password that was last found to be the nodes', with that: to tell it takes thousands of hashes. */
+    /**
+     * The stored verifier and the replication password that were last found to match. The result is cached because the
+     * comparison takes thousands of hash iterations.
+     */
     private String matching = "";
 
     public ClusterRoles(ServerConfig settings, Secrets secrets) {
@@ -27,7 +33,7 @@ public final class ClusterRoles {
         this.secrets = secrets;
     }
 
-    /** At the founding. */
+    /** Creates the roles and the application database when the cluster is bootstrapped. */
     public void make(ServerSession session) throws SQLException, OperationFailed {
         List<String> failures = new ArrayList<>();
         NodeRoles unused = mend(session, new ArrayList<>(), failures);
@@ -39,7 +45,7 @@ public final class ClusterRoles {
         makeDatabase(session);
     }
 
-    /** Puts right what the nodes work with. Two queries when nothing has changed. */
+    /** Repairs the roles and privileges that the nodes use. Runs only two queries if nothing has changed. */
     public Upkeep keep(ServerSession session) throws SQLException, OperationFailed {
         List<String> done = new ArrayList<>();
         List<String> problems = new ArrayList<>();
@@ -48,7 +54,7 @@ public final class ClusterRoles {
         return new Upkeep(done, problems);
     }
 
-    /** Returns what is there afterwards. */
+    /** Applies all necessary repairs, and returns the resulting state of the roles. */
     private NodeRoles mend(ServerSession session, List<String> done, List<String> failures)
             throws SQLException, OperationFailed {
         String password = secrets.replicationPassword();
@@ -70,7 +76,7 @@ public final class ClusterRoles {
             inQuiet(session, () -> session.execute(repair.statement()));
             done.add(repair.what());
         } catch (SQLException e) {
-            problems.add("the nodes need " + repair.what() + ", and it cannot be put right: " + e.getMessage());
+            problems.add("could not repair " + repair.what() + ", which the nodes need: " + e.getMessage());
         }
     }
 
@@ -90,7 +96,10 @@ public final class ClusterRoles {
         return repairs;
     }
 
-    /** The statements carry no password, but what is made of it (the verifier) is nobody's business either. Nobody's lock is waited for. */
+    /**
+     * Runs the work in a transaction without statement logging and with a short lock timeout. The statements contain no
+     * password, but the SCRAM verifier is confidential too.
+     */
     private static void inQuiet(ServerSession session, ServerSession.Work work) throws SQLException, OperationFailed {
         session.inTransaction(() -> {
             session.execute("SET LOCAL log_statement = 'none'");

@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Where this node's server looks for libraries (manual, {@code dynamic_library_path} and {@code local_preload_libraries}).
+ * The directories in which this node's server searches for libraries (see {@code dynamic_library_path} and
+ * {@code local_preload_libraries} in the PostgreSQL manual).
  *
  * @param own the directory that PostgreSQL calls {@code $libdir}
- * @param path directories, with that name in them
+ * @param path the value of {@code dynamic_library_path}, which may contain {@code $libdir}
  */
 record LibraryPlaces(String own, String path) {
     private static final String OWN = "$libdir";
@@ -25,9 +26,10 @@ record LibraryPlaces(String own, String path) {
     }
 
     /**
-     * Those that the server would look for in vain. SET with an empty text writes a pair of quotes, which PostgreSQL takes for a name.
+     * Returns the libraries in the value that the server would not find. SET with an empty string stores a pair of
+     * quotes, which PostgreSQL treats as a library name.
      *
-     * @param setting one of those that name libraries
+     * @param setting the name of a parameter that lists libraries
      */
     List<String> missing(String setting, String value) {
         return Stream.of(value.split(","))

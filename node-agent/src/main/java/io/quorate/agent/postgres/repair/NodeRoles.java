@@ -7,15 +7,20 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The roles that the nodes work as, as a database has them: the one by which they stream, clone and rewind, and the superuser over the
- * private socket. Says what is missing of them. Pure.
+ * The current state of the roles that the nodes use: the replication role for streaming, cloning and rewinding, and the
+ * superuser that connects over the private socket. Determines which repairs they need. This class has no side effects.
  *
- * @param isClosed the database that the nodes connect to lets nobody in but superusers; empty where it is missing
+ * @param isClosed true if the database that the nodes connect to accepts only superusers; empty if that database does
+ *     not exist
  */
 record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> superuser, Optional<Boolean> isClosed) {
     private static final String ROLE = UpstreamConfig.REPLICATION_ROLE;
 
-    /** What pg_rewind calls on its source (manual, pg_rewind, Notes), and what it and the agents ask there besides: open to all, unless taken back. */
+    /**
+     * The functions that pg_rewind calls on its source (see the notes on pg_rewind in the PostgreSQL manual), and
+     * further functions that pg_rewind and the agents call there. The latter are executable by PUBLIC unless that
+     * privilege was revoked.
+     */
     private static final List<String> FUNCTIONS = List.of(
             "pg_ls_dir(text, boolean, boolean)",
             "pg_stat_file(text, boolean)",
@@ -29,12 +34,15 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
 
     private static final String SEPARATOR = ";";
 
-    /** A login trigger that raises would keep the nodes out. No other role than a superuser can set that for its own sessions. */
+    /**
+     * Disables event triggers for the replication role, because a login trigger that raises an error would lock the
+     * nodes out. Only a superuser can change this parameter within a session, so it is set on the role.
+     */
     private static final String OWN_SETTING = "ARRAY['event_triggers=off']";
 
     private static final int WITH_LOGIN_TRIGGERS = 170000;
 
-    /** One row. The parameter is the superuser's name. */
+    /** Reads the state of the roles as a single row. The query parameter is the superuser's name. */
     static final String QUERY = "SELECT r.rolcanlogin, r.rolreplication,"
             + " COALESCE(r.rolvaliduntil, 'infinity') <> 'infinity', r.rolconnlimit >= 0, r.rolpassword,"
             + " (SELECT string_agg(statement, '; ' ORDER BY number) FROM ("
@@ -58,9 +66,12 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
             + " LEFT JOIN pg_database d ON d.datname = '" + UpstreamConfig.DATABASE + "'";
 
     /**
-     * @param storedPassword as PostgreSQL keeps it; empty for none
-     * @param resets statements by which the role's sessions have the settings that they need, and no others; empty where that is so
-     * @param missingFunctions that it may not call
+     * The attributes and privileges of the replication role.
+     *
+     * @param storedPassword the password as stored in {@code pg_authid}; empty if there is none
+     * @param resets the statements that give the role exactly the session settings that it needs; empty if it already
+     *     has them
+     * @param missingFunctions the functions that the role lacks the privilege to execute
      */
     record ReplicationRole(
             boolean canLogIn,
@@ -84,7 +95,7 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
                         isTrue(row.get(3)),
                         row.get(4).orElse(""),
                         row.get(5).orElse(""),
-                        // Unknown where the database is missing: nothing can be granted on it.
+                        // The value is null if the database is missing, and then no privilege can be granted on it.
                         !row.get(6).equals(Optional.of("f")),
                         isTrue(row.get(7)),
                         row.get(8).map(names -> List.of(names.split(SEPARATOR))).orElse(List.of())));
@@ -98,35 +109,32 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
         return value.equals(Optional.of("t"));
     }
 
-    /** What only its owner can put right: sentences with the remedy. */
+    /** Returns the problems that only the operator can fix, as messages that include a hint. */
     List<String> problems(String superuserName) {
         List<String> problems = new ArrayList<>();
         String database = UpstreamConfig.DATABASE;
         addIf(
                 superuser.isEmpty(),
-                "role " + superuserName
-                        + " does not exist, as whom the agent works: make it (SUPERUSER, LOGIN), or name"
-                        + " another one in postgres.superuser of each agent's file",
+                "role " + superuserName + " does not exist, but the agent connects as this role: create it with SUPERUSER and LOGIN, or set" + " postgres.superuser to another role in each agent configuration file",
                 problems);
         addIf(
                 isClosed.isEmpty(),
-                "database " + database + " does not exist: no node can be rewound or cloned until somebody makes it",
+                "database " + database + " does not exist: no node can be rewound or cloned until you create it",
                 problems);
         addIf(
                 isClosed.equals(Optional.of(true)),
-                "database " + database
-                        + " lets only superusers in, so no node can be rewound or cloned: ALTER DATABASE " + database
-                        + " CONNECTION LIMIT -1 (REVOKE CONNECT keeps others out)",
+                "database " + database + " accepts only superusers, so no node can be rewound or cloned: run ALTER DATABASE " + database + " CONNECTION LIMIT -1 (use REVOKE CONNECT to keep other roles out)",
                 problems);
         return problems;
     }
 
     /**
-     * What has to be done, in this order. A role that has just been made is granted its rights after another look.
+     * Returns the necessary repairs in the order in which they must run. A newly created role is granted its privileges
+     * only after the roles have been read again.
      *
-     * @param superuserName as whom the agents work
-     * @param hasPassword the stored one is that of the nodes
-     * @param verifier what to store instead
+     * @param superuserName the role that the agents connect as
+     * @param hasPassword true if the stored password matches the nodes' replication password
+     * @param verifier the SCRAM verifier to store if the password does not match
      */
     List<Repair> repairs(String superuserName, boolean hasPassword, String verifier) {
         List<Repair> repairs = new ArrayList<>();
@@ -166,7 +174,7 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
                             + (hasPassword ? "" : " PASSWORD '" + verifier + "'")));
         }
         if (!role.resets().isEmpty()) {
-            repairs.add(new Repair("settings for the sessions of role " + ROLE, role.resets()));
+            repairs.add(new Repair("the session settings of role " + ROLE, role.resets()));
         }
     }
 

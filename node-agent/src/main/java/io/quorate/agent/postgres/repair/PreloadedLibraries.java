@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Libraries that settings name and this node does not have: without one of them the server does not start again, or no session begins.
- * They have to be installed on each node; settings for roles and databases come to it by WAL.
+ * Detects preloaded libraries that are configured but not installed on this node. A missing library prevents the server
+ * from restarting, or sessions from starting. Libraries must be installed on each node, whereas settings for roles and
+ * databases reach every node through replication.
  */
 public final class PreloadedLibraries {
     public static final String AT_START = "shared_preload_libraries";
@@ -17,18 +18,27 @@ public final class PreloadedLibraries {
     private static final String BY_ANYBODY = "local_preload_libraries";
     private static final List<String> SETTINGS = List.of(AT_START, IN_SESSIONS, BY_ANYBODY);
 
-    /** What the next start, or the next session, reads; what is in force where no file says anything. */
+    /**
+     * Returns the value that the next server start or the next session will read, or the built-in default if no file
+     * sets the parameter.
+     */
     private static final String CONFIGURED =
             "SELECT COALESCE((SELECT setting FROM pg_file_settings WHERE lower(name) = s.name ORDER BY seqno DESC LIMIT 1),"
                     + " boot_val) FROM pg_settings s WHERE name = ?";
 
-    /** The agent had to start the server without one: the configured value is in its files, and not in force. */
+    /**
+     * Checks whether the agent had to start the server without a missing library. The configured value is then still in
+     * the files, but is overridden on the command line.
+     */
     private static final String IS_PASSED_OVER =
             "SELECT EXISTS (SELECT FROM pg_settings WHERE name = '" + AT_START + "' AND source = 'command line')";
 
     private PreloadedLibraries() {}
 
-    /** What speaks against new parameters, as sentences; those that are recorded already are not refused again. */
+    /**
+     * Returns a message for each library that the new parameters name but that is not installed. Values that are
+     * already recorded are not checked again.
+     */
     public static List<String> problems(ServerSession session, Map<String, String> wanted, Map<String, String> recorded)
             throws SQLException {
         List<String> problems = new ArrayList<>();
@@ -43,52 +53,50 @@ public final class PreloadedLibraries {
         return problems;
     }
 
-    /** Why this server would not come up again if it were stopped now. */
+    /** Returns a message for each missing library that would prevent this server from restarting. */
     public static List<String> obstaclesToStart(ServerSession session) throws SQLException {
         if (session.isTrue(IS_PASSED_OVER)) {
             return List.of();
         }
         return LibraryPlaces.of(session).missing(AT_START, configured(session, AT_START)).stream()
-                .map(library -> "library " + library + ", which " + AT_START
-                        + " names, is not installed here: PostgreSQL would not start again; install it, or take it out"
-                        + " of that setting")
+                .map(library -> "library " + library + " is listed in " + AT_START + " but is not installed on this node, so PostgreSQL would fail to restart; install the library, or remove it" + " from that parameter")
                 .toList();
     }
 
-    /** What this server runs without, and its settings ask for. */
+    /** Returns a message for each configured library that the server was started without because it is missing. */
     public static List<String> passedOver(ServerSession session) throws SQLException {
         if (!session.isTrue(IS_PASSED_OVER)) {
             return List.of();
         }
         return LibraryPlaces.of(session).missing(AT_START, configured(session, AT_START)).stream()
-                .map(library -> "library " + library + ", which " + AT_START
-                        + " names, is not installed here, and PostgreSQL runs without it: install it, and restart this"
-                        + " node")
+                .map(library -> "library " + library + " is listed in " + AT_START + " but is not installed on this node, so PostgreSQL was started without it; install the library and restart this" + " node")
                 .toList();
     }
 
-    /** Whose sessions do not begin on this node, also if it were primary. */
+    /**
+     * Returns a message for each missing library that prevents sessions from starting on this node, and would still do
+     * so after a promotion.
+     */
     public static List<String> obstaclesToSessions(ServerSession session) throws SQLException {
         LibraryPlaces places = LibraryPlaces.of(session);
         List<String> problems = new ArrayList<>();
         for (String setting : List.of(IN_SESSIONS, BY_ANYBODY)) {
             places.missing(setting, configured(session, setting))
-                    .forEach(library -> problems.add("library " + library + ", which " + setting
-                            + " names, is not installed here: no session begins; install it, or take it out of that"
-                            + " setting" + wayIn(setting)));
+                    .forEach(library -> problems.add("library " + library + " is listed in " + setting + " but is not installed on this node, so no session can start; install the library, or remove it from that" + " parameter" + wayIn(setting)));
         }
         for (SessionSetting setting : SessionSetting.in(session, IN_SESSIONS, BY_ANYBODY)) {
             places.missing(setting.name(), setting.value())
-                    .forEach(library -> problems.add("library " + library + " is not installed here, and "
-                            + setting.statement() + " holds: such sessions do not begin; install it, or "
-                            + setting.reset() + wayIn(setting.name())));
+                    .forEach(library -> problems.add("library " + library + " is not installed on this node, but " + setting.statement() + " is in effect, so the affected sessions cannot start; install the library, or run " + setting.reset() + wayIn(setting.name())));
         }
         return problems;
     }
 
-    /** Without it nobody could do what is asked for. */
+    /**
+     * Returns a hint on how to connect despite the missing library. Without it, the operator could not run the
+     * suggested statement.
+     */
     private static String wayIn(String setting) {
-        return " (a superuser gets in with PGOPTIONS='-c " + setting + "=')";
+        return " (a superuser can connect with PGOPTIONS='-c " + setting + "=')";
     }
 
     private static String configured(ServerSession session, String setting) throws SQLException {

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.repair;
 
 /**
- * Something that the cluster relies on and that is not so.
+ * A deviation from the database state that the cluster relies on, with the SQL statement that fixes it.
  *
- * @param what for people: what was missing, or changed
- * @param statement makes it so again
+ * @param what a description for the operator of what was missing or changed
+ * @param statement the SQL statement that restores the required state
  */
 record Repair(String what, String statement) {}

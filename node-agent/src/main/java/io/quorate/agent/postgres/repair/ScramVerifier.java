@@ -14,8 +14,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.postgresql.shaded.com.ongres.scram.common.StringPreparation;
 
 /**
- * What PostgreSQL stores of a password (RFC 5803, manual section 53.8). It is computed here, so that no statement ever carries the
- * password itself.
+ * Computes the SCRAM verifier that PostgreSQL stores for a password (RFC 5803, PostgreSQL manual section 53.8). The
+ * agent computes it so that no SQL statement ever contains the password itself.
  */
 final class ScramVerifier {
     private static final Pattern STORED = Pattern.compile(
@@ -32,7 +32,10 @@ final class ScramVerifier {
         return compute(password, salt, ITERATIONS);
     }
 
-    /** Whether this stored text belongs to this password; false also for a text in another form, or one that takes minutes to tell. */
+    /**
+     * Returns true if the stored verifier matches the password. Returns false for a value in another format, or with an
+     * iteration count that would take minutes to check.
+     */
     static boolean matches(String stored, String password) {
         Matcher matcher = STORED.matcher(stored);
         if (!matcher.matches()) {
@@ -46,7 +49,7 @@ final class ScramVerifier {
 
     private static String compute(String password, byte[] salt, int iterations) {
         try {
-            // As PostgreSQL and its clients do: what no rule allows is taken as it is.
+            // As in PostgreSQL and its clients, a password that SASLprep rejects is used unchanged.
             char[] prepared = StringPreparation.POSTGRESQL_PREPARATION.normalize(password.toCharArray());
             PBEKeySpec spec = new PBEKeySpec(prepared, salt, iterations, KEY_BITS);
             byte[] salted = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
@@ -58,7 +61,7 @@ final class ScramVerifier {
                     + base64.encodeToString(storedKey) + ":"
                     + base64.encodeToString(hmac(salted, "Server Key"));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java platform has HmacSHA256 and SHA-256", e);
+            throw new IllegalStateException("HmacSHA256 and SHA-256 must be available on every Java platform", e);
         }
     }
 

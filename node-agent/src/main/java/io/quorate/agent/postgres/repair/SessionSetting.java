@@ -7,10 +7,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What somebody has set in the database for the sessions of a role, or in a database. All nodes have it by WAL.
+ * A parameter that was set for a role or a database with ALTER ROLE or ALTER DATABASE. Such settings are replicated to
+ * all nodes.
  *
- * @param role empty for every role
- * @param database empty for every database
+ * @param role the role name, or empty for all roles
+ * @param database the database name, or empty for all databases
  */
 record SessionSetting(String role, String database, String name, String value) {
     private static final String QUERY = "SELECT COALESCE(quote_ident(rolname), ''), COALESCE(quote_ident(datname), ''),"
@@ -30,17 +31,20 @@ record SessionSetting(String role, String database, String name, String value) {
         return settings;
     }
 
-    /** A promise is taken away from many sessions, or from those of the application: that may be an oversight. */
+    /**
+     * Returns true if the setting applies to all roles or to the application's role. Weakening a guarantee that broadly
+     * may be an oversight.
+     */
     boolean isWide(String applicationRole) {
         return role.isEmpty() || role.equals(applicationRole);
     }
 
-    /** How it was set. */
+    /** Returns the SQL statement that creates this setting. */
     String statement() {
         return target() + " SET " + name + " = '" + value + "'";
     }
 
-    /** How it is taken back. */
+    /** Returns the SQL statement that removes this setting. */
     String reset() {
         return target() + " RESET " + name;
     }

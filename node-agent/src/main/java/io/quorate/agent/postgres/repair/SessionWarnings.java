@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells of settings for a role or a database that take something away from its sessions on all nodes. That is everybody's right, and
- * may have been forgotten: what concerns all, or the application, stands in the status, and the rest in the log, once. Not thread-safe.
+ * Warns about role and database settings that weaken durability or forbid writes for their sessions on all nodes. Such
+ * settings are legitimate, but may have been forgotten. Settings for all roles or for the application's role appear in
+ * the status, and others are logged once. Not thread-safe.
  */
 public final class SessionWarnings {
     private static final Logger LOG = LoggerFactory.getLogger(SessionWarnings.class);
@@ -20,8 +21,8 @@ public final class SessionWarnings {
     private static final String READ_ONLY = "default_transaction_read_only";
 
     private static final Map<String, String> CONSEQUENCES = Map.of(
-            COMMITS, "a failover may lose what such sessions were told is committed",
-            READ_ONLY, "such sessions cannot write, on the primary neither");
+            COMMITS, "a failover can lose commits that were acknowledged to the affected sessions",
+            READ_ONLY, "the affected sessions cannot write, even on the primary");
 
     private final ServerContext on;
     private List<SessionSetting> seen = List.of();
@@ -30,7 +31,7 @@ public final class SessionWarnings {
         this.on = on;
     }
 
-    /** @return what the status is to say */
+    /** Checks the role and database settings, and returns the warnings to show in the node's status. */
     public List<String> look(ServerSession session) throws SQLException {
         List<SessionSetting> harmful = new ArrayList<>();
         List<String> problems = new ArrayList<>();
@@ -39,8 +40,7 @@ public final class SessionWarnings {
                 continue;
             }
             harmful.add(setting);
-            String what = setting.statement() + " holds: " + CONSEQUENCES.get(setting.name())
-                    + "; unless that is meant, " + setting.reset();
+            String what = setting.statement() + " is in effect: " + CONSEQUENCES.get(setting.name()) + "; if this is not intended, run " + setting.reset();
             if (setting.isWide(on.settings().applicationRole())) {
                 problems.add(what);
             } else if (!seen.contains(setting)) {

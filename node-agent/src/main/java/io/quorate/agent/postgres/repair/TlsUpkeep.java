@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after the TLS of a running server, and finds out whether the other nodes can rely on it. A handshake costs processor time: both is done
- * when something has changed. Used by one thread.
+ * Maintains the TLS configuration of a running server, and tests whether the other nodes can connect to it with TLS. A
+ * handshake costs CPU time, so both are done only after a change. Not thread-safe.
  */
 public final class TlsUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(TlsUpkeep.class);
@@ -48,12 +48,12 @@ public final class TlsUpkeep {
         boolean hasChanged = served.prepare();
         hasChanged |= review(session, deadline);
         if (hasChanged) {
-            // What comes of it the next look sees.
+            // The next check sees the result of the reload.
             session.execute("SELECT pg_reload_conf()");
             return;
         }
         if (isFirst) {
-            // A certificate may have been replaced while there was no agent.
+            // A certificate may have been replaced while the agent was not running.
             session.execute("SELECT pg_reload_conf()");
         }
         String inForce = session.text("SHOW ssl") + served.state();
@@ -61,14 +61,17 @@ public final class TlsUpkeep {
             Optional<Boolean> isTaken =
                     session.isTrue("SELECT current_setting('ssl') = 'on'") ? tryIt(deadline) : Optional.of(false);
             on.takenTls().told(isTaken);
-            // A busy machine may have been to blame.
+            // Retry a failed test later, because high load may have caused the failure.
             isRefused = isTaken.filter(taken -> !taken).isPresent();
             nextTry = Deadline.in(AFTER_FAILURE);
             tried = isTaken.isPresent() ? inForce : "";
         }
     }
 
-    /** True when the server has to read its files again: it does not notice by itself that a certificate was replaced. */
+    /**
+     * Reviews the TLS settings, and returns true if the server must reload its configuration. PostgreSQL does not
+     * notice by itself that a certificate was replaced.
+     */
     private boolean review(ServerSession session, Deadline deadline)
             throws IOException, SQLException, InterruptedException {
         boolean isFirst = reviewed.isEmpty();
@@ -83,10 +86,10 @@ public final class TlsUpkeep {
             reviewed = served.state();
             return hasChanged || (isNew && !isFirst);
         } catch (OperationFailed notKnown) {
-            // Something else is wrong, and told by others.
+            // The failure has another cause, which is reported elsewhere.
             LOG.atDebug()
                     .setCause(notKnown)
-                    .log("whether PostgreSQL would start with its settings for TLS is not known");
+                    .log("could not determine whether PostgreSQL would start with its settings for TLS");
             again = Deadline.in(AFTER_FAILURE);
             return false;
         }
@@ -104,11 +107,10 @@ public final class TlsUpkeep {
                             refusal.isEmpty()
                                     ? List.of()
                                     : List.of(
-                                            "the other nodes cannot connect to this one's PostgreSQL by TLS, and do it"
-                                                    + " without: " + refusal));
+                                            "the other nodes cannot connect to this node's PostgreSQL with TLS and use unencrypted connections" + " instead: " + refusal));
             return Optional.of(refusal.isEmpty());
         } catch (SQLException notEvenWithout) {
-            LOG.atDebug().setCause(notEvenWithout).log("whether nodes get in by TLS is not known yet");
+            LOG.atDebug().setCause(notEvenWithout).log("could not determine yet whether nodes can connect with TLS");
             return Optional.empty();
         }
     }

@@ -3,10 +3,10 @@ package io.quorate.agent.postgres.repair;
 import java.util.List;
 
 /**
- * What a look at the things that the cluster relies on came to.
+ * The result of one check of the database objects that the cluster relies on.
  *
- * @param done what was put right, for people
- * @param problems what is not right, and could not be put right, as sentences
+ * @param done descriptions of the repairs that were made
+ * @param problems messages about problems that could not be repaired
  */
 public record Upkeep(List<String> done, List<String> problems) {
     public Upkeep {

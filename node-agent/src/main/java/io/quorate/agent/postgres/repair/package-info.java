@@ -1,4 +1,4 @@
-/** What the cluster relies on in the database and nobody may take from it for long: roles, rights, libraries. */
+/** Checks and repairs what the cluster relies on in the database: roles, privileges and libraries. */
 @NullMarked
 package io.quorate.agent.postgres.repair;
 

@@ -43,7 +43,12 @@ public final class RecoveryWatch {
     private Optional<Deadline> outage = Optional.empty();
     private String current = "";
 
-    /** @param control of the rewound data directory, which names the position that recovery has to reach to be consistent */
+    /**
+     * Creates a watch for the recovery of a rewound server.
+     *
+     * @param control the control data of the rewound data directory, which names the position that recovery must reach
+     *     to become consistent
+     */
     public RecoveryWatch(ServerContext on, Upstream upstream, ControlData control, ProgressNote note) {
         this.on = on;
         this.upstream = upstream;

@@ -30,7 +30,11 @@ public final class RewindProgram {
         this.note = note;
     }
 
-    /** @param mayHaveChanged false only if it is certain that the data directory is as it was */
+    /**
+     * The result of one run of pg_rewind.
+     *
+     * @param mayHaveChanged false only if it is certain that the data directory is unchanged
+     */
     public record Outcome(ProgramRun run, boolean mayHaveChanged) {
         public void requireSuccess() throws OperationFailed {
             if (!run.isSuccess()) {
@@ -39,7 +43,11 @@ public final class RewindProgram {
         }
     }
 
-    /** @param stallLimit how long pg_rewind may go without doing any work */
+    /**
+     * Runs pg_rewind with the given upstream server as its source.
+     *
+     * @param stallLimit how long pg_rewind may run without making progress
+     */
     public Outcome run(Upstream upstream, Duration stallLimit)
             throws IOException, OperationFailed, InterruptedException {
         on.fence().restore();

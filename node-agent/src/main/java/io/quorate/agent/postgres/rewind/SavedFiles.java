@@ -71,8 +71,9 @@ public final class SavedFiles {
     }
 
     /**
-     * pg_rewind unlinks a file that the source lacks, so a hard link preserves it. It overwrites a file of the same name in place, so that one
-     * needs a copy, unless it can be fetched from the source again.
+     * Saves one WAL segment. pg_rewind unlinks a file that the source lacks, so a hard link preserves such a file. It
+     * overwrites a file that the source also has in place, so such a file must be copied, unless it can be fetched from
+     * the source again.
      */
     private void saveSegment(SourceWal source, String name, Path directory) throws IOException, OperationFailed {
         if (!source.has(name)) {
@@ -137,7 +138,10 @@ public final class SavedFiles {
         }
     }
 
-    /** A file with a further link may be waiting for the archive elsewhere. It is copied, so that PostgreSQL cannot overwrite it. */
+    /**
+     * Restores a saved file into {@code pg_wal}. A file with another hard link may be waiting to be archived from
+     * another directory, so it is copied to prevent PostgreSQL from overwriting it.
+     */
     private void restore(Path saved) throws IOException, OperationFailed {
         Path file = wal.resolve(String.valueOf(saved.getFileName()));
         if (Files.exists(file) && Files.isSameFile(file, saved)) {

@@ -38,7 +38,11 @@ public final class SourceWal {
     private final Optional<Lsn> reservedFrom;
     private Consumer<String> fetches = name -> {};
 
-    /** @param session a session with the source server, which must stay open for {@link #fetch} */
+    /**
+     * Reads the source server's timeline history, flush position and list of WAL files.
+     *
+     * @param session a session with the source server, which must stay open for {@link #fetch}
+     */
     public SourceWal(ServerContext on, ServerSession session) throws SQLException {
         this.on = on;
         this.session = session;

@@ -19,7 +19,7 @@ public final class TransferProgress implements Progress {
         this.note = note;
     }
 
-    /** Takes one line of the program's output. */
+    /** Parses one line of the program's output. */
     public void read(String line) {
         Matcher progress = LINE.matcher(line);
         if (progress.lookingAt()) {

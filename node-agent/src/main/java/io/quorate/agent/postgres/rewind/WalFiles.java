@@ -15,7 +15,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 
-/** Reads and cuts off the segments in {@code pg_wal}. The offsets are those of PostgreSQL's WAL page header, the same in all supported versions. */
+/**
+ * Reads and truncates the WAL segments in {@code pg_wal}. The offsets are those of PostgreSQL's WAL page header, which
+ * is the same in all supported versions.
+ */
 public final class WalFiles {
     private static final int PAGE_ADDRESS_OFFSET = 8;
     private static final int PAGE_SIZE_OFFSET = 36;

@@ -1,4 +1,7 @@
-/** Provides what makes a rewind repeatable: the WAL and file sizes saved before pg_rewind, and checks of the WAL on both servers. */
+/**
+ * Makes an interrupted rewind repeatable: saves the WAL and the relation file sizes before pg_rewind runs, and checks
+ * the WAL on both servers.
+ */
 @NullMarked
 package io.quorate.agent.postgres.rewind;
 

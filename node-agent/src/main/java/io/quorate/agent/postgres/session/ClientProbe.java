@@ -14,12 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks whether the postmaster takes clients, without becoming one: the first question of a client that would like TLS (manual, section
- * 55.2.10) is answered, in one byte, by the process that was made for this client, before it knows who that is. A tenth of the cost of
- * a session. A client that then goes away leaves no line in the server's log, unless that has one for each connection (log_connections).
+ * Checks whether the postmaster accepts connections, without logging in. It sends an SSLRequest (PostgreSQL manual,
+ * section 55.2.10), which the newly forked backend answers with one byte before authentication. This costs a tenth of a
+ * session. Disconnecting at that point leaves no entry in the server log unless log_connections is on.
  *
- * <p>A postmaster that can make no process says so itself, in the words of an older protocol: a letter, a sentence and a zero (PostgreSQL's
- * report_fork_failure_to_client).
+ * <p>A postmaster that cannot fork reports that itself, in the format of an older protocol: a letter, a message and a
+ * zero byte (PostgreSQL's report_fork_failure_to_client).
  */
 final class ClientProbe {
     private static final Logger LOG = LoggerFactory.getLogger(ClientProbe.class);
@@ -30,21 +30,21 @@ final class ClientProbe {
 
     private ClientProbe() {}
 
-    /** Whoever was sent away before can read what for. */
+    /** Sends the request. A write failure is ignored, because the reason for an earlier rejection can still be read. */
     private static void ask(SocketChannel channel, ByteBuffer request) {
         try {
             channel.write(request);
         } catch (IOException closed) {
-            LOG.atDebug().log("the postmaster has closed the connection already: {}", closed.getMessage());
+            LOG.atDebug().log("the postmaster has already closed the connection: {}", closed.getMessage());
         }
     }
 
     /**
-     * Returns once it has answered.
+     * Probes the postmaster, and returns once it has responded.
      *
-     * @param socket of the server
-     * @throws RefusedByServer when it can make no process
-     * @throws SQLException when no answer has come until the deadline, or none can come
+     * @param socket the server's Unix-domain socket
+     * @throws RefusedByServer if the postmaster cannot fork a backend
+     * @throws SQLException if there is no response before the deadline, or the connection fails
      */
     static void ask(Path socket, Deadline deadline) throws SQLException {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));
@@ -60,7 +60,7 @@ final class ClientProbe {
             ByteBuffer answer = ByteBuffer.allocate(LONGEST_ANSWER);
             int length = channel.read(answer);
             if (length < 1) {
-                throw new SQLException("the postmaster does not answer on " + socket);
+                throw new SQLException("the postmaster did not respond on " + socket);
             }
             if (answer.get(0) == FAILURE) {
                 throw RefusedByServer.withoutProcess(new String(answer.array(), 1, length - 1, StandardCharsets.UTF_8)
@@ -68,7 +68,7 @@ final class ClientProbe {
                         .strip());
             }
         } catch (IOException e) {
-            throw new SQLException("the postmaster cannot be asked on " + socket, e);
+            throw new SQLException("could not probe the postmaster on " + socket, e);
         }
     }
 }

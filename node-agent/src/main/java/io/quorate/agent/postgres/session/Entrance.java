@@ -10,11 +10,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Gets the agent into its server by the first way that is open, and tells people when that is not the usual one. Only a refusal leads to the
- * next way: who gets no answer at one door has found a server that does not answer. Thread-safe.
+ * Connects the agent to its server with the first login method that works, and reports a problem if that is not the
+ * usual method. Only a rejection leads to the next method: a missing response means that the server is unresponsive.
+ * This class is thread-safe.
  */
 final class Entrance {
-    /** Each attempt that is refused leaves a line in the server's log. */
+    /**
+     * How long a fallback method is preferred before the usual one is tried again. Each rejected attempt adds a line to
+     * the server log.
+     */
     private static final Duration DETOUR = Duration.ofSeconds(10);
 
     private static final String TOPIC = "entrance";
@@ -24,26 +28,34 @@ final class Entrance {
     private Optional<EntryWay> detour = Optional.empty();
     private Deadline endOfDetour = Deadline.in(Duration.ZERO);
 
-    /** @param ways the usual one first */
+    /**
+     * Creates a fallback chain.
+     *
+     * @param ways the login methods, with the usual one first
+     */
     Entrance(List<EntryWay> ways, Problems problems) {
         this.ways = ways;
         this.problems = problems;
     }
 
-    /** What is behind one of the ways. */
+    /** Opens a session with a given login method. */
     @FunctionalInterface
     interface Door {
         ServerSession open(EntryWay way) throws SQLException;
     }
 
-    /** @throws RefusedByServer what was said at the first door, when all are closed */
+    /**
+     * Opens a session with the first login method that the server accepts.
+     *
+     * @throws RefusedByServer the rejection of the first method, if all methods are rejected
+     */
     ServerSession enter(Door door) throws SQLException {
         Optional<EntryWay> known = known();
         if (known.isPresent()) {
             try {
                 return door.open(known.get());
             } catch (RefusedByServer closedMeanwhile) {
-                // All are tried.
+                // Fall through and try all methods.
             }
         }
         return enterAnew(door);

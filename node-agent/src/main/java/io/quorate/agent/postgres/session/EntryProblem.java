@@ -1,49 +1,42 @@
 package io.quorate.agent.postgres.session;
 
-/** What people are told of a server that does not let the agent in as usual: PostgreSQL's own words, and the remedy. Pure. */
+/**
+ * Builds the problem messages for a server that rejects the agent's usual login. Each contains PostgreSQL's own message
+ * and a hint.
+ */
 final class EntryProblem {
-    private static final String LOG = "the server's log says more";
+    private static final String LOG = "see the server log for details";
 
     private EntryProblem() {}
 
     static String goesOn(EntryWay usual, RefusedByServer refusal, EntryWay taken) {
-        return said(usual, refusal) + "; the agent goes on "
-                + (usual.isWalsender() == taken.isWalsender() ? "" : "with a connection for replication, ")
-                + "as " + taken.role() + " in database " + taken.database() + "; " + remedy(usual, refusal);
+        return said(usual, refusal) + "; the agent connects " + (usual.isWalsender() == taken.isWalsender() ? "" : "with a replication connection ") + "as " + taken.role() + " to database " + taken.database() + " instead; " + remedy(usual, refusal);
     }
 
     static String isShutOut(EntryWay usual, RefusedByServer refusal) {
-        return said(usual, refusal)
-                + "; no new session of the agent's can begin, and it can do little for this server; "
-                + remedy(usual, refusal);
+        return said(usual, refusal) + "; the agent cannot open new sessions, which limits what it can do for this server; " + remedy(usual, refusal);
     }
 
     static String isShutOutOfReplication(RefusedByServer refusal) {
-        return "PostgreSQL runs, and lets the agent not ask where its WAL ends: " + refusal.getMessage() + "; "
-                + (refusal.isForRoom() ? "end connections for replication, or raise max_wal_senders" : LOG);
+        return "PostgreSQL is running, but rejects the replication connection that the agent needs to read its WAL position: " + refusal.getMessage() + "; " + (refusal.isForRoom() ? "close some replication connections, or increase max_wal_senders" : LOG);
     }
 
     private static String said(EntryWay usual, RefusedByServer refusal) {
-        return "PostgreSQL runs, and refuses role " + usual.role() + " in database " + usual.database() + ": "
-                + refusal.getMessage();
+        return "PostgreSQL is running, but rejects connections of role " + usual.role() + " to database " + usual.database() + ": " + refusal.getMessage();
     }
 
     private static String remedy(EntryWay usual, RefusedByServer refusal) {
         if (refusal.isForLock()) {
-            return "wait until that ends, or end it: a session that is still open finds it in pg_locks; after the loss of a"
-                    + " primary the lock goes with the WAL of the next one";
+            return "wait for that session to finish, or terminate it (an open session can find it in pg_locks); after the loss of a" + " primary, the lock is released by the WAL of the next primary";
         }
         if (refusal.isForRoom()) {
-            return "end sessions that nobody needs, or raise max_connections";
+            return "close unneeded sessions, or increase max_connections";
         }
         if (refusal.isForDatabase()) {
-            return "on the primary: ALTER DATABASE " + usual.database()
-                    + " ALLOW_CONNECTIONS true, or CREATE DATABASE where there is none of that name; until then no node can be"
-                    + " cloned or rewound";
+            return "on the primary, run ALTER DATABASE " + usual.database() + " ALLOW_CONNECTIONS true, or CREATE DATABASE if it does not exist; until then no node can be" + " cloned or rewound";
         }
         if (refusal.isForRole()) {
-            return "on the primary: ALTER ROLE " + usual.role()
-                    + " SUPERUSER LOGIN (CREATE ROLE where there is none of that name), or name another superuser as postgres.superuser in the agent's file";
+            return "on the primary, run ALTER ROLE " + usual.role() + " SUPERUSER LOGIN (or CREATE ROLE if it does not exist), or set postgres.superuser in the agent configuration file to another superuser";
         }
         return LOG;
     }

@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One way for a session of the agent's to begin.
+ * One combination of role, database and connection type with which the agent can log in.
  *
- * @param isWalsender PostgreSQL keeps room of its own for these (max_wal_senders, beside max_connections), and they take any statement, too
- *     (manual, section 55.4)
+ * @param isWalsender true for a replication connection. PostgreSQL has separate slots for these (max_wal_senders, in
+ *     addition to max_connections), and they also accept SQL statements (PostgreSQL manual, section 55.4)
  */
 record EntryWay(String role, String database, boolean isWalsender) {
 
-    /** All, the usual one first. */
+    /** Returns all combinations, with the usual one first. */
     static List<EntryWay> all(List<String> roles, List<String> databases) {
         List<EntryWay> ways = new ArrayList<>();
         for (boolean isWalsender : new boolean[] {false, true}) {
@@ -22,7 +22,7 @@ record EntryWay(String role, String database, boolean isWalsender) {
         return List.copyOf(ways);
     }
 
-    /** Whoever was refused here need not try that one. */
+    /** Returns true if the given rejection of another method also rules out this one. */
     boolean isClosedWith(EntryWay refused, RefusedByServer refusal) {
         return equals(refused)
                 || refusal.isForLock()

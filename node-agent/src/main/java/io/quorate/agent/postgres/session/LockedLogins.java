@@ -13,9 +13,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Every login reads system catalogs, and waits where somebody has locked one for himself (VACUUM FULL, REINDEX, LOCK TABLE), while all that
- * are in go on. A standby has the same lock by WAL, and keeps it when the primary is lost in that moment: until WAL of the next one takes it back.
- * PostgreSQL says in a process's title that it waits for a lock.
+ * Detects logins that are blocked by a lock. Every login reads system catalogs, and waits if another session has locked
+ * one exclusively (VACUUM FULL, REINDEX, LOCK TABLE), while existing sessions continue. A standby takes the same lock
+ * through WAL. If the primary is lost at that moment, the standby keeps the lock until WAL from the next primary
+ * releases it. PostgreSQL shows a lock wait in the process title.
  */
 final class LockedLogins {
     private static final Pattern WAITS = Pattern.compile("\\[local\\] (authentication|startup) waiting$");
@@ -29,7 +30,10 @@ final class LockedLogins {
         this.socket = socket;
     }
 
-    /** After a login by the private socket that had no answer. Empty where the postmaster does not answer either: then that is silence. */
+    /**
+     * Returns a rejection if a login over the private socket got no response because of a lock. Returns empty if the
+     * postmaster does not respond either, because the server is then unresponsive.
+     */
     Optional<RefusedByServer> refusal() {
         if (!waiting()) {
             return Optional.empty();

@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  * out. Thread-safe.
  */
 final class LoginBackoff {
-    /** The health check confirms an overload about once a second. */
+    /** How long a reported overload lasts. The health check confirms an overload about once a second. */
     private static final Duration OVERLOAD = Duration.ofSeconds(3);
 
     private static final Duration BACKOFF = Duration.ofSeconds(30);
@@ -20,7 +20,7 @@ final class LoginBackoff {
     /** The JDBC driver waits for at least a second. A login that fails sooner has not timed out. */
     private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(900);
 
-    /** A caller that can wait longer than this always tries. */
+    /** The longest time limit to which the backoff applies. A caller that can wait longer always attempts the login. */
     private static final int LONGEST_LIMIT_SECONDS = 15;
 
     private final LongSupplier nanoTime;
@@ -44,7 +44,11 @@ final class LoginBackoff {
         overloadEnds = nanoTime.getAsLong() + OVERLOAD.toNanos();
     }
 
-    /** @throws SQLTimeoutException without an attempt, if a login with at least this much time has recently timed out */
+    /**
+     * Runs a login, unless the backoff applies.
+     *
+     * @throws SQLTimeoutException without an attempt, if a login with at least this much time has recently timed out
+     */
     <T> T attempt(Deadline deadline, Login<T> login) throws SQLException {
         int limit = deadline.remainingSeconds();
         if (isPointless(limit)) {

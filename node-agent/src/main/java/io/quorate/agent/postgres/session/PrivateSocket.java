@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.Properties;
 import org.postgresql.util.PSQLException;
 
-/** Connects to this node's server over the socket that only the agent reaches. */
+/** Connects to this node's server over the Unix-domain socket that only the agent can access. */
 final class PrivateSocket {
-    /** The longest path that the operating system takes for a socket is 107 bytes. */
+    /** The longest socket path, in bytes, that the operating system accepts. */
     private static final int MAX_SOCKET_PATH = 107;
 
     private static final String SOCKET_FACTORY = "org.newsclub.net.unix.AFUNIXSocketFactory$FactoryArg";
@@ -27,7 +27,11 @@ final class PrivateSocket {
         this.port = port;
     }
 
-    /** @throws RefusedByServer when the server answers, and does not let it in */
+    /**
+     * Opens a session with the given login method.
+     *
+     * @throws RefusedByServer if the server responds but rejects the login
+     */
     ServerSession connect(EntryWay way, String options, Deadline deadline) throws SQLException {
         Properties properties = properties(way, deadline);
         properties.setProperty("options", options.strip());
@@ -37,7 +41,7 @@ final class PrivateSocket {
         return connect(way, properties, deadline);
     }
 
-    /** For replication commands alone, and in no database. */
+    /** Opens a physical replication session, which has no database and accepts only replication commands. */
     ServerSession connectForReplication(EntryWay way, Deadline deadline) throws SQLException {
         Properties properties = properties(way, deadline);
         properties.setProperty("replication", "true");
@@ -45,7 +49,7 @@ final class PrivateSocket {
         return connect(way, properties, deadline);
     }
 
-    /** See {@link ClientProbe}. */
+    /** Checks that the postmaster accepts connections. See {@link ClientProbe}. */
     void probe(Deadline deadline) throws SQLException {
         ClientProbe.ask(files.socket(port), deadline);
     }
@@ -71,7 +75,10 @@ final class PrivateSocket {
         return isAnswered ? Optional.empty() : new LockedLogins(files, files.socket(port)).refusal();
     }
 
-    /** The driver does not understand a postmaster that can make no process: it sees a connection that ends. */
+    /**
+     * Probes the postmaster to find out whether a connection failed because it could not fork. The driver does not
+     * understand that response, and sees only a closed connection.
+     */
     private SQLException refusedWithoutProcess(SQLException notUnderstood, Deadline deadline) {
         boolean isWithoutAnswer = notUnderstood.getCause() != null && !ServerSession.isTimeout(notUnderstood);
         if (isWithoutAnswer && !deadline.hasPassed()) {
@@ -89,11 +96,11 @@ final class PrivateSocket {
     private Properties properties(EntryWay way, Deadline deadline) throws SQLException {
         Path socket = files.socket(port);
         if (socket.toString().length() > MAX_SOCKET_PATH) {
-            throw new SQLException("the path of the socket is too long (at most " + MAX_SOCKET_PATH
-                    + " characters; choose a shorter state directory): " + socket);
+            throw new SQLException("the socket path is too long (at most " + MAX_SOCKET_PATH + " characters; choose a shorter state directory): " + socket);
         }
         Properties properties = limits(deadline);
-        // Who has to wait for a lock needs the other half for what can be done without a session.
+        // If the login waits for a lock, the caller needs the other half of the time for what it can do without a
+        // session.
         int half = Math.max(1, deadline.remainingSeconds() / 2);
         properties.setProperty("loginTimeout", Integer.toString(half));
         properties.setProperty("user", way.role());
@@ -107,7 +114,7 @@ final class PrivateSocket {
         return properties;
     }
 
-    /** Of every connection that an agent makes. */
+    /** Returns the timeouts and other properties that every connection of an agent uses. */
     static Properties limits(Deadline deadline) {
         String seconds = Integer.toString(deadline.remainingSeconds());
         Properties properties = new Properties();

@@ -7,16 +7,20 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * PostgreSQL has answered, and its answer is no. So it lives, and whoever decides about the server must not take this for silence. Of class
- * 57 none is a refusal: there the server says that it starts or stops, or that it gave up a statement or a session. Nor is damage: a server
- * that cannot read its data serves nobody, and another one can.
+ * Signals that PostgreSQL responded and rejected a request. The server is alive, so callers must not treat it as
+ * unresponsive. Errors of SQLSTATE class 57 are not rejections: they mean that the server is starting or stopping, or
+ * has canceled a statement or a session. Nor is data corruption: a server that cannot read its data cannot serve
+ * clients, whereas another node can.
  */
 public final class RefusedByServer extends SQLException {
     private static final long serialVersionUID = 1L;
     private static final String INTERVENTION = "57";
     private static final Set<String> DAMAGE = Set.of("XX001", "XX002", "58030");
 
-    /** Where PostgreSQL opens files. What it may not do with them it tells as a want of rights, too (errcode_for_file_access). */
+    /**
+     * The PostgreSQL source files that open data files. They also report a file permission error as insufficient
+     * privilege (errcode_for_file_access).
+     */
     private static final Set<String> STORAGE = Set.of("md.c", "fd.c", "slru.c", "relmapper.c");
 
     private static final String NO_CONNECTION_IS_FREE = "53300";
@@ -37,7 +41,10 @@ public final class RefusedByServer extends SQLException {
         this(message, state, false);
     }
 
-    /** The refusal that this is; empty when the server has said nothing, or nothing of that kind. */
+    /**
+     * Returns the rejection that the exception represents, or empty if the server sent no error or a different kind of
+     * error.
+     */
     public static Optional<RefusedByServer> in(SQLException e) {
         if (e instanceof RefusedByServer refusal) {
             return Optional.of(refusal);
@@ -51,15 +58,21 @@ public final class RefusedByServer extends SQLException {
                         STORAGE.contains(String.valueOf(said.getFile()))));
     }
 
-    /** The postmaster could not make a process for this client, and said so in the only words that it has for that. */
+    /**
+     * Returns the rejection for a postmaster that could not fork a backend. The postmaster sends only a message in that
+     * case, with no SQLSTATE.
+     */
     static RefusedByServer withoutProcess(String words) {
         return new RefusedByServer(words, NO_PROCESS);
     }
 
-    /** Nothing was said: see {@link LockedLogins}. */
+    /**
+     * Returns the rejection for a login that is blocked by a lock. The server sends no error in that case; see
+     * {@link LockedLogins}.
+     */
     static RefusedByServer byLock() {
         return new RefusedByServer(
-                "logins wait for a session that has locked a system catalog (VACUUM FULL, REINDEX or LOCK TABLE)",
+                "logins are blocked by a session that has locked a system catalog (VACUUM FULL, REINDEX or LOCK TABLE)",
                 LOCKED);
     }
 
@@ -67,27 +80,33 @@ public final class RefusedByServer extends SQLException {
         return String.valueOf(said.getSQLState());
     }
 
-    /** There is no room for another session of this kind. Said before anything else is looked at: it shows that the postmaster lives, and no more. */
+    /**
+     * Returns true if the server has no capacity for another session of this kind. PostgreSQL checks that first, so the
+     * error shows only that the postmaster is alive.
+     */
     public boolean isForRoom() {
         return NO_CONNECTION_IS_FREE.equals(getSQLState()) || NO_PROCESS.equals(getSQLState());
     }
 
-    /** Whoever comes has to wait. */
+    /** Returns true if a lock blocks all logins. */
     boolean isForLock() {
         return LOCKED.equals(getSQLState());
     }
 
-    /** Neither room, role nor database: what belongs to every session, such as a library, keeps it from beginning. */
+    /**
+     * Returns true if the cause is not capacity, role or database, but something that affects every session, such as a
+     * preloaded library.
+     */
     public boolean isForSession() {
         return !isForRoom() && !isForDatabase() && !getSQLState().startsWith(OF_ROLE);
     }
 
-    /** The same would be said of every session in this database. */
+    /** Returns true if every session in this database would be rejected in the same way. */
     boolean isForDatabase() {
         return OF_DATABASE.contains(getSQLState());
     }
 
-    /** The same would be said of every session of this role. */
+    /** Returns true if every session of this role would be rejected in the same way. */
     boolean isForRole() {
         return getSQLState().startsWith(OF_ROLE) || (NO_SUPERUSER.equals(getSQLState()) && !isForFile);
     }

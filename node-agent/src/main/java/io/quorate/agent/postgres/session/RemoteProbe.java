@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks another node's postmaster for one byte, as {@link ClientProbe} asks the own one. The question is whether it offers GSSAPI encryption
- * (manual, section 55.2.11): a server with TLS would log an error for each client that asks for that and leaves.
+ * Probes another node's postmaster for a one-byte response, as {@link ClientProbe} does for the local one. It sends a
+ * GSSENCRequest (PostgreSQL manual, section 55.2.11), because a server with TLS would log an error for every client
+ * that requests TLS and then disconnects.
  */
 public final class RemoteProbe {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteProbe.class);
@@ -22,8 +23,9 @@ public final class RemoteProbe {
     private RemoteProbe() {}
 
     /**
-     * Any answer counts, also a refusal. A connection that is only accepted does not: the kernel does that for a process that stands still.
-     * False says that this node does not reach the server, never that the server is down.
+     * Returns true if the postmaster sends any response, including a rejection. An accepted connection is not enough,
+     * because the kernel accepts connections even for a stalled process. False means that this node cannot reach the
+     * server, never that the server is down.
      */
     public static boolean isAnswered(String host, int port, Duration limit) {
         InetSocketAddress address = new InetSocketAddress(host, port);
@@ -38,12 +40,12 @@ public final class RemoteProbe {
             socket.setSoTimeout(millis(deadline));
             return socket.getInputStream().read() >= 0;
         } catch (IOException silent) {
-            LOG.atDebug().log("the postmaster at {} does not answer: {}", address, silent.toString());
+            LOG.atDebug().log("the postmaster at {} did not respond: {}", address, silent.toString());
             return false;
         }
     }
 
-    /** 0 would mean for ever. */
+    /** Returns the remaining time in milliseconds, at least 1, because 0 would disable the timeout. */
     private static int millis(Deadline deadline) {
         return (int) Math.max(1, deadline.remaining().toMillis());
     }

@@ -9,14 +9,15 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One session that stays open: for when no new one can begin, since a server goes on with those that it has let in, and for who has no time to
- * wait for one. One borrower at a time; whoever closes it gives it back. Thread-safe.
+ * Keeps one session open, for when no new session can be opened (a server continues to serve existing sessions) and for
+ * callers that have no time to open one. It has one borrower at a time, who returns it by closing it. This class is
+ * thread-safe.
  */
 final class Reserve {
-    /** Another borrower may be about to give it back. */
+    /** How long to wait for another borrower to return the session. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-    /** Then it is replaced by a new one, in which what is set now holds. */
+    /** The age at which the session is replaced, so that it picks up the current settings. */
     private static final Duration LIFETIME = Duration.ofSeconds(30);
 
     private final boolean takesStatements;
@@ -24,15 +25,20 @@ final class Reserve {
     private volatile boolean isLent;
     private volatile Deadline end = Deadline.in(Duration.ZERO);
 
-    /** @param takesStatements SQL, and not only replication commands */
+    /**
+     * Creates an empty holder.
+     *
+     * @param takesStatements true if the session accepts SQL, and not only replication commands
+     */
     Reserve(boolean takesStatements) {
         this.takesStatements = takesStatements;
     }
 
     /**
-     * Empty when there is none, when somebody has it, and when its server has gone.
+     * Borrows the session. Returns empty if there is none, if it is in use, or if its server has exited.
      *
-     * @throws SQLException when it does not answer: then the server is silent, whatever it says at the door
+     * @throws SQLException if the session does not respond; the server is then unresponsive, even if it answers
+     *     connection attempts
      */
     Optional<ServerSession> borrow(Deadline deadline) throws SQLException {
         Optional<ServerSession> kept = take(deadline);
@@ -51,7 +57,10 @@ final class Reserve {
         }
     }
 
-    /** For who can open another one: empty also when somebody has it, and when it does not answer soon. */
+    /**
+     * Borrows the session for a caller that can open another one. Also returns empty if the session is in use or does
+     * not respond quickly.
+     */
     Optional<ServerSession> borrowIfIdle(Deadline deadline) {
         ServerSession kept = idle.poll();
         if (kept == null) {
@@ -66,7 +75,7 @@ final class Reserve {
         }
     }
 
-    /** Takes it in when the borrower closes it. */
+    /** Returns a view of the session that becomes the spare session when the borrower closes it. */
     ServerSession lend(ServerSession own) {
         isLent = true;
         return own.lentBy(this::takeBack);

@@ -5,9 +5,9 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The passwords of the cluster, each in a file of its own, on one line. */
+/** Reads the cluster's passwords. Each password is stored in its own file, on one line. */
 public final class Secrets {
-    /** With which some editors begin a file in UTF-8. */
+    /** The byte order mark that some editors write at the start of a UTF-8 file. */
     private static final String MARK = "\uFEFF";
 
     private final Path directory;
@@ -24,7 +24,9 @@ public final class Secrets {
         return read("application.password");
     }
 
-    /** For PGPASSFILE: the replication role's password, wherever it connects to. */
+    /**
+     * Returns the content for PGPASSFILE: the password of the replication role, valid for any host, port and database.
+     */
     public String passFile() throws OperationFailed {
         String password = replicationPassword().replace("\\", "\\\\").replace(":", "\\:");
         return "*:*:*:" + UpstreamConfig.REPLICATION_ROLE + ":" + password + "\n";
@@ -36,15 +38,15 @@ public final class Secrets {
             String text = RawText.readable(RawText.read(file));
             String password = (text.startsWith(MARK) ? text.substring(MARK.length()) : text).strip();
             if (password.indexOf('\0') >= 0) {
-                throw new OperationFailed("password file " + file + " is not text in UTF-8 (in UTF-16?): save it so");
+                throw new OperationFailed("password file " + file + " is not UTF-8 text (it may be UTF-16); save it as UTF-8");
             }
             if (password.isEmpty() || password.lines().count() != 1) {
-                throw new OperationFailed("password file " + file + ": expected one line that is not blank");
+                throw new OperationFailed("invalid password file " + file + ": expected exactly one non-blank line");
             }
             return password;
         } catch (IOException e) {
             throw new OperationFailed(
-                    "password file " + file + " cannot be read (every node needs the same one, mode 0600)", e);
+                    "could not read password file " + file + " (every node needs the same file, with mode 0600)", e);
         }
     }
 }

@@ -24,11 +24,14 @@ import org.postgresql.copy.CopyDual;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One session with the server. Not thread-safe. */
+/** Wraps one database session with a PostgreSQL server. This class is not thread-safe. */
 public final class ServerSession implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSession.class);
 
-    /** Longer than any answer that is waited for takes on a busy machine: a session that is kept is not lost for one slow statement. */
+    /**
+     * The minimum network timeout. It exceeds any expected response time on a busy machine, so that one slow statement
+     * does not break a long-lived session.
+     */
     private static final Duration LEAST_PATIENCE = Duration.ofSeconds(5);
 
     private static final Duration POLL = Duration.ofMillis(100);
@@ -39,7 +42,11 @@ public final class ServerSession implements AutoCloseable {
     private final boolean mayBeKept;
     private final Optional<Runnable> lender;
 
-    /** @param mayBeKept it may stay open: it is in nobody's way */
+    /**
+     * Wraps an open connection.
+     *
+     * @param mayBeKept true if the session may stay open after use, because it does not block anything
+     */
     public ServerSession(Connection connection, boolean mayBeKept) {
         this(connection, mayBeKept, Optional.empty());
     }
@@ -50,17 +57,20 @@ public final class ServerSession implements AutoCloseable {
         this.lender = lender;
     }
 
-    /** The same session for somebody who gives it back with {@link #close}. */
+    /**
+     * Returns a borrowed view of this session. Calling {@link #close} on the view returns the session to the owner
+     * instead of closing it.
+     */
     public ServerSession lentBy(Consumer<ServerSession> owner) {
         return new ServerSession(connection, false, Optional.of(() -> owner.accept(this)));
     }
 
-    /** Whoever has it may keep it; else it is closed when it has served. */
+    /** Returns true if the caller may keep the session open. Otherwise the session must be closed after use. */
     public boolean mayBeKept() {
         return mayBeKept;
     }
 
-    /** Of the next statements, for a session that was opened for another time. */
+    /** Sets the timeouts for the following statements, for a session that was opened with a different deadline. */
     public void setLimit(Deadline deadline, boolean takesStatements) throws SQLException {
         Duration patience = Duration.ofSeconds(deadline.remainingSeconds());
         Duration limit = patience.compareTo(LEAST_PATIENCE) < 0 ? LEAST_PATIENCE : patience;
@@ -71,7 +81,7 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
-    /** {@link #setLimit}, which itself fails soon where this session's process stands still. */
+    /** Sets the timeouts like {@link #setLimit}, but fails quickly if the backend of this session is not responding. */
     public void requireAnswer(Deadline deadline, boolean takesStatements) throws SQLException {
         setLimit(deadline.atMost(LEAST_PATIENCE), takesStatements);
         if (deadline.remaining().compareTo(LEAST_PATIENCE) > 0) {
@@ -79,7 +89,7 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
-    /** The server has not answered in time. */
+    /** Returns true if the exception means that the server did not respond in time. */
     public static boolean isTimeout(SQLException e) {
         return STATEMENT_TIMEOUT.equals(e.getSQLState()) || e.getCause() instanceof SocketTimeoutException;
     }
@@ -110,7 +120,7 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
-    /** Runs a statement whose result, if any, is of no interest. Without parameters, so that any command may stand in it. */
+    /** Runs a statement and ignores its result. It takes no parameters, so that any SQL command can be used. */
     public void execute(String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
@@ -188,7 +198,10 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
-    /** Every row, with each value as PostgreSQL writes it; a null is an empty Optional. */
+    /**
+     * Runs a query and returns all rows, with each value in PostgreSQL's text format. SQL NULL is returned as an empty
+     * Optional.
+     */
     public List<List<Optional<String>>> rows(String sql, String... parameters) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             for (int i = 0; i < parameters.length; i++) {
@@ -200,7 +213,7 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
-    /** The only row of a query that always has one. */
+    /** Runs a query that must return exactly one row, and returns that row. */
     public List<Optional<String>> row(String sql, String... parameters) throws SQLException {
         List<List<Optional<String>>> rows = rows(sql, parameters);
         if (rows.size() != 1) {
@@ -209,7 +222,7 @@ public final class ServerSession implements AutoCloseable {
         return rows.get(0);
     }
 
-    /** The first value of the only row; never null. */
+    /** Runs a query that must return exactly one row, and returns its first value, which must not be NULL. */
     public String text(String sql, String... parameters) throws SQLException {
         return row(sql, parameters).get(0).orElseThrow(() -> new SQLException("expected a value, got null: " + sql));
     }
@@ -219,16 +232,16 @@ public final class ServerSession implements AutoCloseable {
     }
 
     /**
-     * Has a session for replication send WAL. It can only be closed after that.
+     * Starts streaming WAL on a replication session. Afterwards the session can only be closed.
      *
-     * @param command START_REPLICATION
-     * @return where the WAL arrives; reading from it fails when the server has it no more
+     * @param command the START_REPLICATION command
+     * @return the WAL stream; reading from it fails if the server no longer has the requested WAL
      */
     public CopyDual stream(String command) throws SQLException {
         return connection.unwrap(PGConnection.class).getCopyAPI().copyDual(command);
     }
 
-    /** Runs the work in one transaction, so that {@code SET LOCAL} holds for all of it. */
+    /** Runs the work in one transaction, so that {@code SET LOCAL} applies to all of it. */
     public void inTransaction(Work work) throws SQLException, OperationFailed {
         connection.setAutoCommit(false);
         try {
@@ -242,13 +255,16 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
-    /** The parts of a transaction. */
+    /** Executes the statements of one transaction. */
     @FunctionalInterface
     public interface Work {
         void run() throws SQLException, OperationFailed;
     }
 
-    /** Whatever was asked has been answered before: that the connection is gone by now changes nothing. */
+    /**
+     * Closes the session, or returns a borrowed session to its owner. A broken connection is ignored, because all
+     * statements have already completed.
+     */
     @Override
     public void close() {
         if (lender.isPresent()) {
@@ -258,7 +274,7 @@ public final class ServerSession implements AutoCloseable {
         try {
             connection.close();
         } catch (SQLException e) {
-            LOG.atDebug().log("a session was gone when it was closed: {}", e.getMessage());
+            LOG.atDebug().log("the session was already disconnected when it was closed: {}", e.getMessage());
         }
     }
 

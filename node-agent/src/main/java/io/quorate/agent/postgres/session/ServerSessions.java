@@ -19,20 +19,24 @@ import java.util.Properties;
 import java.util.stream.Stream;
 
 /**
- * Opens sessions: with this node's server over its private socket, as a superuser, and with another node's, as the replication role. Every wait
- * in them has a limit. A server that refuses a session may let another one in: see {@link EntryWay}. Thread-safe.
+ * Opens sessions to this node's server, as a superuser over the private socket, and to other nodes' servers, as the
+ * replication role. Every wait has a timeout. A server that rejects one login method may accept another; see
+ * {@link EntryWay}. This class is thread-safe.
  */
 public final class ServerSessions {
-    /** By which a session shows that it is an agent's. */
+    /** The application_name that identifies an agent's sessions. */
     public static final String APPLICATION_NAME = "quorate-agent";
 
     /**
-     * A superuser of Quorate's own, for when the configured one is refused. The map of users lets the agent be it over the private socket;
-     * it has no password, and pg_hba rejects it on every other way.
+     * Quorate's own superuser role, used when the configured superuser is rejected. The user name map allows the agent
+     * to use it over the private socket. It has no password, and pg_hba.conf rejects it on all other connections.
      */
     public static final String AGENT_ROLE = "quorate_agent";
 
-    /** In every database system. Nobody can make a database while somebody is in it: so no session stays there. */
+    /**
+     * A database that exists in every database system. CREATE DATABASE fails while a session is connected to it, so no
+     * session is kept open there.
+     */
     private static final String TEMPLATE = "template1";
 
     private static final String REPLICATION_TOPIC = "entrance for replication";
@@ -48,7 +52,11 @@ public final class ServerSessions {
     private final Reserve reserve = new Reserve(true);
     private final Reserve replicationReserve = new Reserve(false);
 
-    /** @param problems is told of a server that does not let the agent in as usual */
+    /**
+     * Creates a session factory for this node's server.
+     *
+     * @param problems receives a problem when the server rejects the agent's usual login
+     */
     public ServerSessions(ServerConfig settings, ServerFiles files, Problems problems) {
         this.node = settings.node();
         this.files = files;
@@ -63,10 +71,10 @@ public final class ServerSessions {
     }
 
     /**
-     * No wait for the server, in connecting or in a statement, goes beyond the deadline (rounded up to a second). Where no new session can
-     * begin it is the one that is kept for that: see {@link #keepReserve}.
+     * Opens a session. No wait for the server, while connecting or in a statement, exceeds the deadline (rounded up to
+     * a second). If no new session can be opened, the spare session is returned; see {@link #keepReserve}.
      *
-     * @throws RefusedByServer when the server answers, and there is none
+     * @throws RefusedByServer if the server rejects the login and no spare session is available
      */
     public ServerSession open(Deadline deadline) throws SQLException {
         try {
@@ -77,35 +85,36 @@ public final class ServerSessions {
     }
 
     /**
-     * For operations that clients wait for: the one that is kept, if nobody has it. A new session costs a process, and its first statements fill
-     * its caches. That this one answers says nothing of the postmaster. The caller leaves no setting behind in it.
+     * Returns the spare session if it is idle, and otherwise opens one. This is for operations that clients wait for: a
+     * new session costs a process, and its first statements must fill its caches. A response on the spare session says
+     * nothing about the postmaster. The caller must not leave any setting changed in the session.
      */
     public ServerSession openQuickly(Deadline deadline) throws SQLException {
         Optional<ServerSession> kept = reserve.borrowIfIdle(deadline);
         return kept.isPresent() ? kept.get() : open(deadline);
     }
 
-    /** One that the postmaster has made after this call. */
+    /** Opens a new session, for which the postmaster forks a backend during this call. */
     public ServerSession openNew(Deadline deadline) throws SQLException {
         return entrance.enter(way -> connect(way, deadline));
     }
 
-    /** A new one in another database. */
+    /** Opens a new session in the given database. */
     public ServerSession open(String database, Deadline deadline) throws SQLException {
         return new Entrance(EntryWay.all(roles, List.of(database)), new Problems())
                 .enter(way -> connect(way, deadline));
     }
 
-    /** A new one, with all that is set for everybody: shows whether clients' sessions can begin. */
+    /** Opens a new session without overriding any server settings, which shows whether clients can open sessions. */
     public ServerSession openAsClient(Deadline deadline) throws SQLException {
         return clientsEntrance.enter(way -> socket.connect(way, SessionOptions.limit(deadline), deadline));
     }
 
     /**
-     * Makes sure that there is a session for when no new one can begin, and for {@link #openQuickly}. Cheap when there is. The one before stays
-     * until the next is open.
+     * Ensures that a spare session exists, for when no new session can be opened and for {@link #openQuickly}. This is
+     * cheap if one exists already. The previous spare session stays open until its replacement is ready.
      *
-     * @param rehearsal asks in a new one what operations will ask
+     * @param rehearsal warms up a new session by running the queries that operations will use
      */
     public void keepReserve(Deadline deadline, Rehearsal rehearsal) throws SQLException {
         if (!reserve.isDue()) {
@@ -127,23 +136,26 @@ public final class ServerSessions {
         }
     }
 
-    /** Statements that change nothing. */
+    /** Runs read-only statements that warm up the caches of a new session. */
     @FunctionalInterface
     public interface Rehearsal {
         void run(ServerSession session) throws SQLException;
     }
 
-    /** Records that the server is overloaded: see {@link LoginBackoff}. */
+    /** Records that the server is overloaded. See {@link LoginBackoff}. */
     public void overloaded() {
         backoff.overloaded();
     }
 
-    /** Whether a client would get in, as far as the postmaster is concerned: see {@link ClientProbe}. */
+    /** Checks that the postmaster accepts connections. See {@link ClientProbe}. */
     public void probe(Deadline deadline) throws SQLException {
         socket.probe(deadline);
     }
 
-    /** A session for replication commands (manual, section 55.4) such as IDENTIFY_SYSTEM; the kept one where no new one can begin. */
+    /**
+     * Opens a session for replication commands such as IDENTIFY_SYSTEM (PostgreSQL manual, section 55.4). Returns the
+     * spare replication session if no new one can be opened.
+     */
     public ServerSession openReplication(Deadline deadline) throws SQLException {
         try {
             return openNewReplication(deadline);
@@ -152,7 +164,9 @@ public final class ServerSessions {
         }
     }
 
-    /** The same, for looks: it stays open when it is closed. */
+    /**
+     * Returns the long-lived replication session used for observations. Closing it keeps it open for the next caller.
+     */
     public ServerSession keptReplication(Deadline deadline) throws SQLException {
         Optional<ServerSession> kept = replicationReserve.borrow(deadline);
         if (kept.isPresent()) {
@@ -171,14 +185,17 @@ public final class ServerSessions {
         }
     }
 
-    /** Where the WAL of this standby ends. The kept session may be one of a server that has been restarted since. */
+    /**
+     * Returns the position at which this standby's WAL ends. The spare session is tried first, although the server may
+     * have been restarted since it was opened.
+     */
     public WalPosition endOfStandby(Deadline deadline) throws SQLException {
         Optional<ServerSession> kept = replicationReserve.borrowIfIdle(deadline);
         if (kept.isPresent()) {
             try (ServerSession session = kept.get()) {
                 return StandbyPosition.of(session);
             } catch (SQLException goneOrSilent) {
-                // A new one tells whether that is so of the server, too.
+                // A new session shows whether the server itself is down or unresponsive.
             }
         }
         try (ServerSession session = openReplication(deadline)) {
@@ -190,18 +207,21 @@ public final class ServerSessions {
         replicationReserve.clear();
     }
 
-    /** The server has gone, or the agent goes. */
+    /** Closes the spare sessions. Called when the server has exited or the agent is stopping. */
     public void closeKept() {
         reserve.clear();
         replicationReserve.clear();
     }
 
-    /** A session with another node's server, in which pg_rewind's rights are there and no others. */
+    /** Opens a session to another node's server, with only the privileges that pg_rewind needs. */
     public ServerSession openUpstream(Upstream upstream, String password, Deadline deadline) throws SQLException {
         return connectUpstream(upstream, password, PrivateSocket.limits(deadline));
     }
 
-    /** A session for replication commands with another node's server, by the name of a copy: nobody waits for it. */
+    /**
+     * Opens a replication session to another node's server. It uses the application name for clones, so commits never
+     * wait for it.
+     */
     public ServerSession openUpstreamReplication(Upstream upstream, String password, Deadline deadline)
             throws SQLException {
         Properties properties = PrivateSocket.limits(deadline);
@@ -213,15 +233,15 @@ public final class ServerSessions {
     }
 
     /**
-     * Whether other nodes get into this node's server by TLS, tried as they do it.
+     * Checks whether other nodes can connect to this node's server with TLS, by connecting as they do.
      *
-     * @param self this node, as it reaches itself
-     * @return why not, in words; an empty text when they do
-     * @throws SQLException when they do not get in without TLS either: then it says nothing of TLS
+     * @param self the address at which this node reaches itself
+     * @return the reason why TLS fails, or an empty string if it works
+     * @throws SQLException if a connection without TLS fails too, so that nothing can be concluded about TLS
      */
     public String refusalOfTls(Upstream self, String password, Deadline deadline) throws SQLException {
         try (ServerSession encrypted = openUpstream(self.takingTls(true), password, deadline)) {
-            return encrypted.isGone() ? "the session ended" : "";
+            return encrypted.isGone() ? "the session was closed" : "";
         } catch (SQLException e) {
             Properties properties = PrivateSocket.limits(deadline);
             properties.setProperty("sslmode", "disable");
@@ -232,7 +252,7 @@ public final class ServerSessions {
 
     private static ServerSession connectUpstream(Upstream upstream, String password, Properties properties)
             throws SQLException {
-        // As libpq does it: see UpstreamConfig.conninfo.
+        // Use the same TLS options as for libpq; see UpstreamConfig.conninfo.
         String demand = upstream.takesTls() ? "require" : "prefer";
         properties.putIfAbsent("sslmode", demand);
         properties.setProperty("channelBinding", demand);

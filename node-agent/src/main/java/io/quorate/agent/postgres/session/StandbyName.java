@@ -8,21 +8,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name by which a standby streams, {@code <node>_e<epoch>}: a primary that wakes up in a later epoch waits for names that nobody has
- * any more. PostgreSQL ignores case in it and cuts it at 63 bytes; the longest has 30 + 2 + 19.
+ * The application name under which a standby streams, {@code <node>_e<epoch>}. A stale primary that resumes in a later
+ * epoch therefore waits for names that no standby uses any more. PostgreSQL ignores case in the name and truncates it
+ * to 63 bytes; the longest name has 30 + 2 + 19.
  */
 public record StandbyName(NodeId node, Epoch epoch) {
-    /** For {@code ~*} in SQL as well: whoever could be in a list of any epoch. */
+    /** Matches the name of any standby in any epoch. The pattern also works with the SQL operator {@code ~*}. */
     public static final String PATTERN = "^[a-z][a-z0-9-]{0,29}_e[0-9]{1,19}$";
 
     private static final Pattern SHAPE = Pattern.compile("([a-z][a-z0-9-]{0,29})_e([0-9]{1,19})");
 
-    /** Of connections that copy and do not follow. No node's name has an underscore, so it is in no list. */
+    /**
+     * Returns the application name for connections that copy data instead of following the primary. Node names contain
+     * no underscore, so this name never appears in {@code synchronous_standby_names}.
+     */
     public static String ofCopy(NodeId node) {
         return node.name() + "_clone";
     }
 
-    /** Empty for a name without the tag of an epoch. */
+    /** Parses an application name. Returns empty if the name has no epoch suffix. */
     public static Optional<StandbyName> parse(String text) {
         Matcher matcher = SHAPE.matcher(text.toLowerCase(Locale.ROOT));
         if (!matcher.matches()) {

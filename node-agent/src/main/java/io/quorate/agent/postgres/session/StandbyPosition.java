@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where a standby's WAL ends. IDENTIFY_SYSTEM answers in recovery with the timeline that replay is on, and with the greater of
- * received and replayed where both are on it. It goes on to do so after the receiver has been cut; no SQL function does
- * (pg_stat_wal_receiver is empty then, and pg_control lags behind).
+ * Determines where a standby's WAL ends. In recovery, IDENTIFY_SYSTEM returns the timeline being replayed, and the
+ * greater of the received and replayed positions if both are on that timeline. Unlike any SQL function, it still does
+ * so after the WAL receiver has been stopped (pg_stat_wal_receiver is then empty, and pg_control lags behind).
  */
 public final class StandbyPosition {
     private StandbyPosition() {}
 
     public static WalPosition of(ServerSession replicationSession) throws SQLException {
         List<Optional<String>> row = replicationSession.row("IDENTIFY_SYSTEM");
-        String timeline = row.get(1).orElseThrow(() -> new SQLException("IDENTIFY_SYSTEM told no timeline"));
-        String lsn = row.get(2).orElseThrow(() -> new SQLException("IDENTIFY_SYSTEM told no position"));
+        String timeline = row.get(1).orElseThrow(() -> new SQLException("IDENTIFY_SYSTEM returned no timeline"));
+        String lsn = row.get(2).orElseThrow(() -> new SQLException("IDENTIFY_SYSTEM returned no WAL position"));
         return new WalPosition(new Timeline(Long.parseLong(timeline)), Lsn.parse(lsn));
     }
 }

@@ -10,22 +10,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** How this node connects to another one, in libpq's and in PostgreSQL's words. No password is in any of them. */
+/**
+ * Builds the libpq connection strings and PostgreSQL parameters with which this node connects to another node. None of
+ * them contains a password.
+ */
 public final class UpstreamConfig {
-    /** The role that nodes use among themselves. */
+    /** The role that nodes use to connect to each other. */
     public static final String REPLICATION_ROLE = "quorate_replication";
 
     /** The database that pg_rewind and the agents connect to. */
     public static final String DATABASE = "postgres";
 
-    /** Shows in a session which node the server was told to stream from. */
+    /** The custom parameter that shows which node the server is configured to stream from. */
     public static final String UPSTREAM_SETTING = "quorate.upstream";
 
     private static final String SLOT_PREFIX = "quorate_";
 
     private static final String TLS_DEMANDED = " sslmode=require channel_binding=require";
 
-    /** Never made. */
+    /** The name of a certificate file that is never created. */
     private static final String NO_FILE = "no-certificate";
 
     private static final Pattern NAMED = Pattern.compile("(?m)^" + Pattern.quote(UPSTREAM_SETTING) + " = '([^']+)'$");
@@ -38,14 +41,18 @@ public final class UpstreamConfig {
                 + ConfigText.setting(UPSTREAM_SETTING, "");
     }
 
-    /** @param applicationName what the upstream may wait for, or a copy's */
+    /**
+     * Returns the parameters that make the server stream from the upstream node.
+     *
+     * @param applicationName the standby name that the upstream may wait for, or the name used for cloning
+     */
     public static String streaming(NodeId node, String applicationName, Upstream upstream, Path passwords) {
         return ConfigText.setting("primary_conninfo", conninfo(applicationName, upstream, passwords))
                 + ConfigText.setting("primary_slot_name", slotOf(node))
                 + ConfigText.setting(UPSTREAM_SETTING, upstream.node().name());
     }
 
-    /** The node that such a text names. */
+    /** Returns the upstream node that the given configuration text names, if any. */
     public static Optional<NodeId> upstreamIn(String text) {
         return Stream.of(NAMED.matcher(text))
                 .filter(Matcher::find)
@@ -56,12 +63,14 @@ public final class UpstreamConfig {
     }
 
     /**
-     * A broken connection is noticed within about five seconds at either end. What is empty would otherwise come from the environment
-     * (PGPASSWORD, PGOPTIONS, PGHOSTADDR) of whoever starts the server by hand.
+     * Returns the connection string for the upstream. Both sides detect a broken connection within about five seconds.
+     * The empty options would otherwise be taken from the environment (PGPASSWORD, PGOPTIONS, PGHOSTADDR) of an
+     * operator who starts the server manually.
      *
-     * <p>Channel binding has the server prove by the password's verifier that it is at the other end of this very TLS connection. So no
-     * certificate is judged: neither its date nor its names can end replication. Files of the server's user below {@code ~/.postgresql} would have
-     * it judged all the same.
+     * <p>With channel binding, the server uses the password verifier to prove that it is the peer of this TLS
+     * connection. Certificates are therefore not validated, so neither an expiry date nor a host name can break
+     * replication. The certificate options name a missing file, because files in the server user's
+     * {@code ~/.postgresql} would otherwise enable validation.
      */
     public static String conninfo(String applicationName, Upstream upstream, Path passwords) {
         return conninfo(applicationName, upstream, passwords, " options=''");
@@ -90,7 +99,10 @@ public final class UpstreamConfig {
         return conninfo.contains(TLS_DEMANDED);
     }
 
-    /** Slot names allow no hyphen; node names allow no underscore, so two nodes never share a slot. */
+    /**
+     * Returns the name of the node's replication slot. Slot names cannot contain hyphens and node names cannot contain
+     * underscores, so two nodes never share a slot.
+     */
     public static String slotOf(NodeId node) {
         return SLOT_PREFIX + node.name().replace('-', '_').toLowerCase(Locale.ROOT);
     }

@@ -5,42 +5,40 @@ import java.net.UnknownHostException;
 import java.sql.SQLException;
 import java.util.Optional;
 
-/** Why another node's server does not do what it was asked for, in words for people, with what helps. */
+/** Builds the message, with a hint, for a request that another node's PostgreSQL server has rejected. */
 public final class UpstreamRefusal {
     private UpstreamRefusal() {}
 
     public static String words(Upstream upstream, SQLException refusal) {
         String state = String.valueOf(refusal.getSQLState());
         String message = String.valueOf(refusal.getMessage()).strip().replaceAll("\\s*\\R\\s*", "; ");
-        return upstream.node() + " at " + upstream.host() + ":" + upstream.port() + " says: " + message
-                + cause(refusal).map(why -> " (" + why + ")").orElse("")
-                + remedy(state).map(what -> "; " + what).orElse("");
+        return upstream.node() + " at " + upstream.host() + ":" + upstream.port() + " reported: " + message + cause(refusal).map(why -> " (" + why + ")").orElse("") + remedy(state).map(what -> "; " + what).orElse("");
     }
 
-    /** Of a connection that was never made only the innermost exception names what is wrong. */
+    /**
+     * Returns the root cause. When a connection could not be established, only the innermost exception describes the
+     * problem.
+     */
     private static Optional<String> cause(SQLException refusal) {
         Throwable innermost = refusal;
         while (innermost.getCause() != null) {
             innermost = innermost.getCause();
         }
         if (innermost instanceof UnknownHostException) {
-            return Optional.of("the name does not resolve on this machine");
+            return Optional.of("the host name could not be resolved on this machine");
         }
         return innermost == refusal ? Optional.empty() : Optional.ofNullable(innermost.getMessage());
     }
 
-    /** By SQLSTATE: the message may be in any language. */
+    /** Returns a hint for the error. It is chosen by SQLSTATE, because the message may be in any language. */
     private static Optional<String> remedy(String state) {
         return switch (state) {
             case "28P01" ->
-                Optional.of("the password of role " + UpstreamConfig.REPLICATION_ROLE
-                        + " there has to be that of this node's secret replication.password");
+                Optional.of("the password of role " + UpstreamConfig.REPLICATION_ROLE + " on that server must match the secret replication.password on this node");
             case "42501" ->
-                Optional.of("role " + UpstreamConfig.REPLICATION_ROLE + " needs CONNECT on database "
-                        + UpstreamConfig.DATABASE + ", REPLICATION, and the functions that pg_rewind calls");
+                Optional.of("role " + UpstreamConfig.REPLICATION_ROLE + " needs the CONNECT privilege on database " + UpstreamConfig.DATABASE + ", the REPLICATION attribute, and permission to execute the functions that pg_rewind calls");
             case "53300" ->
-                Optional.of("end other connections (pg_stat_replication there shows those of replication),"
-                        + " or raise max_wal_senders or max_connections");
+                Optional.of("close other connections to that server (its pg_stat_replication lists the replication connections)," + " or increase max_wal_senders or max_connections");
             default -> Optional.empty();
         };
     }

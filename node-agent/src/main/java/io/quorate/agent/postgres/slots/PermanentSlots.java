@@ -23,21 +23,30 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots that every next primary has, too. On the primary they are made, and made anew when they were lost; a standby has copies that
- * follow ({@link StandbySlotCopies}). Used by one thread.
+ * Maintains the permanent replication slots, which survive a failover. On the primary, this class creates the slots and
+ * re-creates lost ones. A standby keeps copies that follow the primary's slots ({@link StandbySlotCopies}). Not
+ * thread-safe.
  */
 public final class PermanentSlots {
     private static final String TOPIC = "slots";
-    /** Of a logical slot: PostgreSQL waits for the transactions that are under way. */
+    /**
+     * The timeout for creating a slot. To create a logical slot, PostgreSQL waits for running transactions to finish.
+     */
     private static final Duration CREATION = Duration.ofMinutes(1);
 
     private final ServerContext on;
     private final StandbySlotCopies copies;
-    /** What a consumer has lost, by the slot's name. Until the slot is taken out of the settings, or the agent ends. */
+    /**
+     * Describes, by slot name, the data that a consumer has lost. An entry stays until the slot is removed from the
+     * settings or the agent exits.
+     */
     private final Map<String, String> losses = new TreeMap<>();
-    /** Up to where the consumer of a slot had come that PostgreSQL has invalidated, by its name, until there is another one. */
+    /**
+     * The last position of each slot that PostgreSQL has invalidated, by slot name. An entry stays until the slot has
+     * been re-created.
+     */
     private final Map<String, String> invalidated = new TreeMap<>();
-    /** Losses that no caller knows of yet. */
+    /** The data losses that have not yet been returned to a caller. */
     private final List<String> events = new ArrayList<>();
 
     public PermanentSlots(ServerContext on) {
@@ -46,11 +55,13 @@ public final class PermanentSlots {
     }
 
     /**
-     * Cheap when there are none. Blocks.
+     * Reconciles the server's replication slots with the settings. This method blocks, but is cheap if there are no
+     * permanent slots.
      *
-     * @param primary whom this server follows; empty when it is primary, or there is none
-     * @return what happened that somebody has to know of, as sentences
-     * @throws IOException when that is not possible now; to be tried again
+     * @param primary the server that this server replicates from; empty if this server is the primary or there is no
+     *     primary
+     * @return messages about events that the operator must know of
+     * @throws IOException if the slots cannot be reconciled now; the caller should retry
      */
     public List<String> keep(SettingsVersion version, Optional<Upstream> primary, Duration limit) throws IOException {
         List<PermanentSlot> wanted = version.settings().slots();
@@ -61,7 +72,7 @@ public final class PermanentSlots {
         try (ServerSession session = on.sessions().open(deadline)) {
             keep(session, version, primary, deadline);
         } catch (SQLException isDown) {
-            // Nothing is forgotten: the next call finds the slots and the marks as they are.
+            // No state is lost: the next call reads the slots and their marks again.
             return List.of();
         }
         List<String> news = List.copyOf(events);
@@ -90,7 +101,7 @@ public final class PermanentSlots {
                 copies.follow(session, wanted, primary.get(), problems, deadline);
             }
         } catch (SQLException | OperationFailed e) {
-            throw new IOException("the slots cannot be looked after: " + e.getMessage(), e);
+            throw new IOException("could not synchronize replication slots: " + e.getMessage(), e);
         }
         on.problems()
                 .report(
@@ -109,7 +120,7 @@ public final class PermanentSlots {
                 losses.remove(slot);
                 ReplicationSlot.drop(session, slot);
                 if (ReplicationSlot.in(session).containsKey(slot)) {
-                    problems.add("slot " + slot + " is in the settings no more, and dropped when nobody uses it");
+                    problems.add("slot " + slot + " was removed from the settings and will be dropped when it is no longer in use");
                 } else {
                     new SlotCopies(on).unstage(slot);
                     on.slotMarks().forget(slot);
@@ -133,12 +144,12 @@ public final class PermanentSlots {
         }
         Map<String, ReplicationSlot> present = withoutLost(session, slot);
         if (!isFreeFor(slot, present)) {
-            problems.add("slot " + slot.name() + " is there already, of another kind: drop it, or take another name");
+            problems.add("slot " + slot.name() + " already exists with a different type, database or plugin: drop it, or choose another name");
             return;
         }
         if (present.containsKey(slot.name())) {
             if (isUnsound) {
-                problems.add("slot " + slot.name() + " has to be made anew, and is in use");
+                problems.add("slot " + slot.name() + " must be re-created, but is still in use");
                 return;
             }
         } else if (!makeAnew(session, slot, epoch, problems)) {
@@ -150,35 +161,38 @@ public final class PermanentSlots {
         }
     }
 
-    /** One that PostgreSQL has invalidated is of no use to anybody, whatever position it shows. */
+    /**
+     * Drops the slot if PostgreSQL has invalidated it, and returns the remaining slots. An invalidated slot is
+     * unusable, whatever position it reports.
+     */
     private Map<String, ReplicationSlot> withoutLost(ServerSession session, PermanentSlot slot) throws SQLException {
         Map<String, ReplicationSlot> present = ReplicationSlot.in(session);
         ReplicationSlot here = present.get(slot.name());
         if (here == null || !here.isLost() || !here.isLike(slot)) {
             return present;
         }
-        invalidated.put(slot.name(), here.position().map(Lsn::toString).orElse("a place that is not known"));
+        invalidated.put(slot.name(), here.position().map(Lsn::toString).orElse("an unknown position"));
         ReplicationSlot.drop(session, slot.name());
         return ReplicationSlot.in(session);
     }
 
-    /** False when that is not possible now. */
+    /**
+     * Creates the slot, and records a data loss if the slot existed before. Returns false if the slot cannot be created
+     * now.
+     */
     private boolean makeAnew(ServerSession session, PermanentSlot slot, Epoch epoch, List<String> problems)
             throws IOException, SQLException {
-        // Also when somebody has dropped it by hand.
+        // A slot that was dropped manually also counts as lost.
         boolean isLost = on.slotMarks().slots().contains(slot.name());
         Optional<String> obstacle = ReplicationSlot.lackOfRoom(session).or(() -> make(slot));
         if (obstacle.isPresent()) {
-            problems.add("slot " + slot.name() + " is not there yet: " + obstacle.get());
+            problems.add("slot " + slot.name() + " could not be created yet: " + obstacle.get());
             return false;
         }
         String from = invalidated.remove(slot.name());
         if (isLost || from != null) {
             String gap = from == null ? "" : gap(session, slot, from);
-            String loss = "slot " + slot.name() + " was made anew in epoch " + epoch + gap
-                    + (slot.isLogical()
-                            ? ": its consumer lacks changes, and needs a new copy of the data"
-                            : ": WAL that its consumer has not received may be gone");
+            String loss = "slot " + slot.name() + " was re-created in epoch " + epoch + gap + (slot.isLogical() ? ": its consumer has missed changes and needs a new copy of the data" : ": WAL that its consumer has not received may have been removed");
             losses.put(slot.name(), loss);
             events.add(loss);
         }
@@ -190,20 +204,21 @@ public final class PermanentSlots {
                 .flatMap(ReplicationSlot::position)
                 .map(Lsn::toString)
                 .orElse("now");
-        return " because PostgreSQL had invalidated it, and lacks what was written from " + from + " to " + to;
+        return " because PostgreSQL had invalidated it, and lacks the WAL written from " + from + " to " + to;
     }
 
-    /** It was sent more of the lost primary's WAL than a promotion leaves out, and is sent nothing before that position now. */
+    /**
+     * Handles a consumer whose position is beyond the end of this server's WAL. Such a consumer received more WAL from
+     * the failed primary than a promotion skips, and PostgreSQL sends it nothing before that position. Records the loss
+     * and advances the WAL to the consumer's position.
+     */
     private void leadConsumerBack(
             ServerSession session, PermanentSlot slot, @Nullable ReplicationSlot present, Epoch epoch)
             throws SQLException {
         SkippedWal wal = new SkippedWal(session);
         Lsn end = wal.end();
         if (present != null && !present.isWithin(end)) {
-            String loss = "the consumer of slot " + slot.name() + " had received WAL up to "
-                    + present.position().orElse(end)
-                    + " that was lost with the primary before: it lacks what was committed in epoch "
-                    + epoch + " up to now, and needs a new copy of the data";
+            String loss = "the consumer of slot " + slot.name() + " had received WAL up to " + present.position().orElse(end) + " that was lost with the previous primary: it has missed the transactions committed so far in epoch " + epoch + " and needs a new copy of the data";
             if (!loss.equals(losses.put(slot.name(), loss))) {
                 events.add(loss);
             }
@@ -211,7 +226,7 @@ public final class PermanentSlots {
         }
     }
 
-    /** Why not; empty when it is there. */
+    /** Creates the slot. Returns the error message on failure, or empty on success. */
     private Optional<String> make(PermanentSlot slot) {
         try (ServerSession session = on.sessions().open(ReplicationSlot.databaseOf(slot), Deadline.in(CREATION))) {
             if (slot.isLogical()) {

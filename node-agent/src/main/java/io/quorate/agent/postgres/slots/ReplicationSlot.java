@@ -13,13 +13,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A slot as a server shows it.
+ * A replication slot as reported by {@code pg_replication_slots}.
  *
- * @param database empty for a physical one
- * @param start from where on it needs WAL; empty until it is used
- * @param position up to where its consumer has confirmed; of a physical one from where it needs WAL
- * @param catalogXmin the eldest transaction whose catalog rows it needs
- * @param isLost PostgreSQL has invalidated it: its consumer can never go on with it, even if it still has a position
+ * @param database the database of a logical slot; empty for a physical slot
+ * @param start the oldest WAL position that the slot needs; empty until the slot is first used
+ * @param position the position that the consumer has confirmed; for a physical slot, the oldest WAL position that it
+ *     needs
+ * @param catalogXmin the oldest transaction whose catalog rows the slot needs
+ * @param isLost true if PostgreSQL has invalidated the slot; its consumer can never resume from it, even if it still
+ *     has a position
  */
 record ReplicationSlot(
         String database,
@@ -32,7 +34,7 @@ record ReplicationSlot(
             + " COALESCE(confirmed_flush_lsn, restart_lsn)::text, catalog_xmin::text,"
             + " wal_status = 'lost' FROM pg_replication_slots";
 
-    /** By name. */
+    /** Returns the server's replication slots by name. */
     static Map<String, ReplicationSlot> in(ServerSession session) throws SQLException {
         Map<String, ReplicationSlot> slots = new HashMap<>();
         for (List<Optional<String>> row : session.rows(QUERY)) {
@@ -49,22 +51,28 @@ record ReplicationSlot(
         return slots;
     }
 
-    /** Why one more cannot be made; empty when it can. The nodes need slots for each other after every failover, or nobody could write. */
+    /**
+     * Returns the reason why another slot cannot be created, or empty if it can. Enough slots must stay free for the
+     * nodes, which need slots for each other after every failover; otherwise writes would block.
+     */
     static Optional<String> lackOfRoom(ServerSession session) throws SQLException {
         int most = Integer.parseInt(session.text("SELECT current_setting('max_replication_slots')"));
         int least = SettingsRules.OWN_SLOTS + 1 + others(in(session).keySet());
         return most < least
-                ? Optional.of("max_replication_slots is " + most + ", and has to be " + least + " or more")
+                ? Optional.of("max_replication_slots is " + most + ", but must be at least " + least)
                 : Optional.empty();
     }
 
-    /** How many of these are not the nodes' own. */
+    /** Returns how many of these slots are not Quorate's slots for its own nodes. */
     static int others(Collection<String> names) {
         return (int)
                 names.stream().filter(name -> !UpstreamConfig.isOurSlot(name)).count();
     }
 
-    /** Only in its own database a logical slot can be made, and moved. */
+    /**
+     * Returns the database to connect to for this slot. A logical slot can be created and advanced only in its own
+     * database.
+     */
     static String databaseOf(PermanentSlot slot) {
         return slot.isLogical() ? slot.database() : UpstreamConfig.DATABASE;
     }
@@ -73,17 +81,20 @@ record ReplicationSlot(
         return database.equals(slot.database()) && plugin.equals(slot.plugin());
     }
 
-    /** It needs nothing to come after this. */
+    /** Returns true if the slot's position is not beyond the given end of the WAL. */
     boolean isWithin(Lsn end) {
         return position.filter(start -> start.isAfter(end)).isEmpty();
     }
 
-    /** Transactions' numbers go round: the later one of two is at most half a circle ahead. */
+    /**
+     * Returns true if {@code xid} precedes {@code other}. Transaction IDs wrap around, so the later ID is at most half
+     * of the range ahead.
+     */
     static boolean isBefore(int xid, int other) {
         return xid - other < 0;
     }
 
-    /** Unless somebody uses it. */
+    /** Drops the slot unless it is in use. */
     static void drop(ServerSession session, String name) throws SQLException {
         session.rows(
                 "SELECT pg_drop_replication_slot(slot_name)::text FROM pg_replication_slots"
@@ -91,7 +102,7 @@ record ReplicationSlot(
                 name);
     }
 
-    /** It has a moment to go. */
+    /** Terminates the process that is using the slot, and waits briefly for it to exit. */
     static void endConsumer(ServerSession session, String name) throws SQLException {
         session.rows(
                 "SELECT pg_terminate_backend(active_pid), pg_sleep(0.1) FROM pg_replication_slots"

@@ -5,12 +5,18 @@ import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import java.sql.SQLException;
 
-/** Leaves positions of the WAL without content, for consumers that have seen other content there. */
+/**
+ * Advances the WAL position without writing data, to skip positions at which consumers have already received different
+ * WAL.
+ */
 final class SkippedWal {
-    /** Bytes. The rest of a segment is written out when it is left: with a larger one clients would wait too long. */
+    /**
+     * The largest segment size, in bytes, at which WAL is skipped. A segment switch writes out the rest of the segment,
+     * so clients would wait too long with larger segments.
+     */
     private static final long LARGEST_SEGMENT = 64L << 20;
 
-    /** Bytes. What is further ahead has never been this cluster's. */
+    /** The longest distance to skip, in bytes. A position that is further ahead cannot have come from this cluster. */
     private static final long LONGEST = 256L << 20;
 
     private final ServerSession session;
@@ -19,16 +25,20 @@ final class SkippedWal {
         this.session = session;
     }
 
-    /** @param bytes from where the WAL ends now */
+    /**
+     * Advances the WAL by at least the given distance.
+     *
+     * @param bytes the distance from the current end of the WAL
+     */
     void skip(long bytes) throws SQLException {
         skipTo(new Lsn(end().value() + bytes));
     }
 
-    /** Does nothing where that would take too long. */
+    /** Switches WAL segments until the target is reached. Does nothing if that would take too long. */
     void skipTo(Lsn target) throws SQLException {
         if (WalSegments.bytes(session) <= LARGEST_SEGMENT && target.value() - end().value() <= LONGEST) {
             while (target.isAfter(end())) {
-                // A segment with nothing in it is not left.
+                // PostgreSQL does not switch away from an empty segment, so write a record first.
                 session.execute("SELECT pg_create_restore_point('quorate: skipped')");
                 session.execute("SELECT pg_switch_wal()");
             }

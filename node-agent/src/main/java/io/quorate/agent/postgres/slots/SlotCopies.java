@@ -27,14 +27,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the primary's logical slots to a standby. PostgreSQL makes none there (before 16), and reads the files in {@code pg_replslot} only
- * when it starts: so a copy is put beside the data directory first, and in its place before the next start. The idea is Patroni's.
+ * Copies the primary's logical replication slots to a standby. Before version 16, PostgreSQL cannot create logical
+ * slots on a standby, and it reads the files in {@code pg_replslot} only at startup. A copy is therefore first staged
+ * outside the data directory, and then installed before the next start. The technique comes from Patroni.
  */
 public final class SlotCopies {
     private static final Logger LOG = LoggerFactory.getLogger(SlotCopies.class);
     private static final Duration CONNECT = Duration.ofSeconds(5);
     private static final String STATE = "state";
-    /** Where that file says from where on the slot decodes: the same in all versions. */
+    /** The offset of {@code restart_lsn} in a slot's state file, which is the same in all PostgreSQL versions. */
     private static final int RESTART_LSN = 96;
 
     private static final String SNAPSHOTS = "pg_logical/snapshots";
@@ -42,7 +43,10 @@ public final class SlotCopies {
     private static final String FIRST_SNAPSHOT = "SELECT f FROM pg_replication_slots s, pg_ls_dir('" + SNAPSHOTS
             + "', true, false) f WHERE s.slot_name = ? AND f ~ '^[0-9A-F]+-[0-9A-F]+[.]snap$' AND " + PLACE_OF_SNAPSHOT
             + " BETWEEN s.restart_lsn AND s.confirmed_flush_lsn ORDER BY " + PLACE_OF_SNAPSHOT + " LIMIT 1";
-    /** A slot moves on every few seconds at most. */
+    /**
+     * The number of attempts to read a consistent copy. A slot advances at most every few seconds, so a few attempts
+     * are enough.
+     */
     private static final int TRIES = 3;
 
     private final ServerContext on;
@@ -51,7 +55,7 @@ public final class SlotCopies {
         this.on = on;
     }
 
-    /** Names of those that the next start brings. */
+    /** Returns the names of the staged slots, which will be installed at the next start. */
     public static List<String> staged(ServerFiles files) throws IOException {
         return Files.isDirectory(files.stagedSlots()) ? namesIn(files.stagedSlots()) : List.of();
     }
@@ -65,7 +69,10 @@ public final class SlotCopies {
         }
     }
 
-    /** All that are the same on all nodes, for a directory that has just been made from the upstream's. Without them it is as good. */
+    /**
+     * Stages all permanent logical slots for a data directory that was just cloned or rewound from the upstream server.
+     * Failures are only logged, because the data directory is usable without the slots.
+     */
     public void stage(Upstream upstream, Deadline deadline) {
         List<PermanentSlot> slots = on.shared().recorded().settings().slots().stream()
                 .filter(PermanentSlot::isLogical)
@@ -97,10 +104,10 @@ public final class SlotCopies {
         LOG.atWarn()
                 .addKeyValue("node", on.settings().node())
                 .addKeyValue("reason", failure.getMessage())
-                .log("the primary's logical slots are not copied yet");
+                .log("could not copy the primary's logical slots yet");
     }
 
-    /** Does nothing where the primary has no such slot, or has lost its WAL. */
+    /** Stages a copy of one slot. Does nothing if the primary has no such slot, or has removed the slot's WAL. */
     void stage(ServerSession upstream, String slot, Epoch epoch) throws IOException, SQLException {
         boolean isStaged = false;
         for (int i = 0; i < TRIES && !isStaged; i++) {
@@ -109,9 +116,13 @@ public final class SlotCopies {
     }
 
     /**
-     * Decoding begins with the snapshot that was saved at its first record. Without one it would wait until all transactions of that moment
-     * have ended, and leave out what was committed meanwhile. A new slot has none, or another slot's: it begins as on the primary.
-     * PostgreSQL replaces these files at one instant, so they are read whole.
+     * Tries once to stage the slot's state file and its first snapshot. Returns false if the slot advanced in the
+     * meantime.
+     *
+     * <p>Decoding starts from the snapshot that was saved at the slot's first WAL record. Without that snapshot,
+     * decoding would wait for all transactions that were running at that point, and would skip everything committed in
+     * the meantime. A new slot has no snapshot, or that of another slot, and then starts exactly as it does on the
+     * primary. PostgreSQL replaces these files atomically, so they are always read complete.
      */
     private boolean stageOnce(ServerSession upstream, String slot, Epoch epoch) throws IOException, SQLException {
         Optional<String> state = upstream.row(
@@ -129,7 +140,8 @@ public final class SlotCopies {
             copy.append('\n').append(file).append('\n');
             copy.append(upstream.text("SELECT encode(pg_read_binary_file('" + SNAPSHOTS + "/' || ?), 'hex')", file));
         }
-        // It only ever moves on: so the snapshot was the state's. One that is still being made has confirmed nothing.
+        // restart_lsn only moves forward, so an unchanged value means that the snapshot matches the state. A slot that
+        // is still being created has no confirmed position.
         if (!upstream.isTrue(
                 "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ? AND restart_lsn = ?::pg_lsn"
                         + " AND confirmed_flush_lsn IS NOT NULL)",
@@ -147,7 +159,11 @@ public final class SlotCopies {
         on.writer().delete(staged(slot));
     }
 
-    /** Before a start. PostgreSQL would not come up with a logical slot at another wal_level, or with more slots than it may have. */
+    /**
+     * Installs the staged slots in {@code pg_replslot} before the server starts. Installs only as many as the
+     * configuration allows, because PostgreSQL does not start with a logical slot and an insufficient
+     * {@code wal_level}, or with more slots than {@code max_replication_slots}.
+     */
     public void place(Deadline deadline) throws InterruptedException {
         try {
             placeStaged(deadline);
@@ -164,7 +180,7 @@ public final class SlotCopies {
             if (Files.notExists(directory)) {
                 List<String> copy = Files.readAllLines(staged(slot));
                 if (room <= 0 || !hasWalFor(copy.get(0), deadline)) {
-                    // The primary's is copied anew as soon as this server runs.
+                    // The slot is copied from the primary again as soon as this server is running.
                     continue;
                 }
                 on.slotMarks().unsound(slot);
@@ -188,19 +204,22 @@ public final class SlotCopies {
                     on.programs().controlData(on.files().data(), deadline).walSegmentBytes();
             return new WalSegments(on.files().wal()).reachBackTo(restart(state), segmentBytes);
         } catch (OperationFailed unreadable) {
-            // The start meets it again.
+            // The server start will hit the same error.
             return false;
         }
     }
 
-    /** From where on a slot with this state decodes. */
+    /** Extracts {@code restart_lsn}, the position at which decoding starts, from a hex-encoded state file. */
     private static Lsn restart(String state) {
         return new Lsn(ByteBuffer.wrap(HexFormat.of().parseHex(state))
                 .order(ByteOrder.nativeOrder())
                 .getLong(RESTART_LSN));
     }
 
-    /** How many more the server would start with, and still have places for the nodes' own after a promotion. */
+    /**
+     * Returns how many more logical slots the server can start with, while leaving enough slots for the other nodes
+     * after a promotion.
+     */
     private int room(Deadline deadline) throws IOException, InterruptedException {
         try {
             boolean isLogical = on.programs().configured("wal_level", deadline).equals(SettingsRules.LOGICAL);
@@ -210,21 +229,24 @@ public final class SlotCopies {
                             - ReplicationSlot.others(namesIn(slots()))
                     : 0;
         } catch (OperationFailed unreadable) {
-            // The start meets it again, and can help itself.
+            // The server start will hit the same error, and can handle it.
             return 0;
         }
     }
 
-    /** After a start that failed for a slot: takes those away that nobody relies on yet, or any more. True when there was one. */
+    /**
+     * Removes the slots that are not yet valid for failover or are no longer wanted, after a server start failed
+     * because of a slot. Returns true if a slot was removed.
+     */
     public boolean withdraw(String reason) {
         try {
             return hasWithdrawn(reason);
         } catch (IOException | RuntimeException e) {
-            // There are other remedies.
+            // The caller has other ways to repair the failed start.
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .setCause(e)
-                    .log("whether slots keep the server from starting cannot be told");
+                    .log("could not determine whether replication slots prevent the server from starting");
             return false;
         }
     }
@@ -252,7 +274,7 @@ public final class SlotCopies {
         return on.files().data().resolve("pg_replslot");
     }
 
-    /** PostgreSQL removes what has such a name when it starts. */
+    /** Returns the slot's temporary directory. PostgreSQL removes slot directories with this suffix at startup. */
     private Path incomplete(String slot) {
         return slots().resolve(slot + ".tmp");
     }

@@ -10,12 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The replication slots of a stopped server: directories in {@code pg_replslot}. */
+/** Accesses the replication slots of a stopped server, which are directories in {@code pg_replslot}. */
 public final class SlotFiles {
-    /** PostgreSQL removes what is named so when it starts (slot.c, StartupReplicationSlots). */
+    /** PostgreSQL removes slot directories with this suffix at startup (slot.c, StartupReplicationSlots). */
     private static final String GOING = ".tmp";
 
-    /** In a slot's state behind four numbers and the name, in all versions. A physical slot belongs to no database. */
+    /**
+     * The offset of the database OID in a slot's state file. In all versions it follows four integers and the slot
+     * name. The OID is 0 for a physical slot.
+     */
     private static final int DATABASE_AT = 80;
 
     private final Path directory;
@@ -26,7 +29,7 @@ public final class SlotFiles {
         this.writer = writer;
     }
 
-    /** In the order of their names. */
+    /** Returns the slot names in sorted order. */
     public List<String> names() throws IOException {
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.map(entry -> String.valueOf(entry.getFileName()))
@@ -36,7 +39,7 @@ public final class SlotFiles {
         }
     }
 
-    /** Drops those by which the nodes keep WAL for each other, and returns their names. */
+    /** Drops the physical slots that retain WAL for the other nodes, and returns their names. */
     public List<String> dropNodes() throws IOException {
         List<String> dropped = new ArrayList<>();
         for (String name : names()) {
@@ -48,7 +51,10 @@ public final class SlotFiles {
         return dropped;
     }
 
-    /** False for one that is damaged: PostgreSQL tells more at its start. */
+    /**
+     * Returns true if the slot is a physical slot. Returns false for a damaged state file, which PostgreSQL reports in
+     * more detail at startup.
+     */
     private boolean isPhysical(String name) throws IOException {
         Path file = directory.resolve(name).resolve("state");
         byte[] state = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];

@@ -15,26 +15,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a promotion does with the slots that are the same on all nodes, before any client is let in: copies that are not sound are dropped, and
- * {@link PermanentSlots} makes them anew.
+ * Takes over the permanent replication slots during a promotion, before the server accepts client connections. Slot
+ * copies that are not valid for failover are dropped, and {@link PermanentSlots} re-creates them.
  */
 public final class SlotSuccession implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SlotSuccession.class);
 
-    /** No failover waits longer for slots. What takes longer costs a logical slot: its consumer then needs a new copy of the data. */
+    /**
+     * The longest time that a failover waits for slots. A logical slot that is not taken over in this time is lost, and
+     * its consumer then needs a new copy of the data.
+     */
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
     /**
-     * Bytes of WAL. A consumer may have been sent commits that no standby had. It asks for what comes after them, by their position, and would
-     * not be sent what this server writes before that.
+     * The number of WAL bytes to skip after a promotion. A consumer may have received commits that no standby had. It
+     * requests changes after that position, so it would never receive what this server writes before that position.
      */
     private static final long LEAD = 16L << 20;
 
     private final ServerContext on;
-    /** That the server belongs to until it is promoted. */
+    /** The epoch that the server belongs to until it is promoted. */
     private final Epoch before;
 
-    /** Before the promotion. Until this is closed, {@link PermanentSlots} leaves the slots of a primary alone. */
+    /**
+     * Starts the takeover, and must be called before the promotion. Until this object is closed, {@link PermanentSlots}
+     * does not touch the slots of a primary.
+     */
     public SlotSuccession(ServerContext on) throws IOException {
         this.on = on;
         this.before = EpochSetting.lastIn(on.files().epoch());
@@ -46,7 +52,10 @@ public final class SlotSuccession implements AutoCloseable {
         on.slotMarks().inSuccession(false);
     }
 
-    /** After it. What fails here fails no promotion: the marks say which slots are not sound. */
+    /**
+     * Takes over the slots after the promotion. A failure here does not fail the promotion, because the slot marks
+     * record which slots are not valid.
+     */
     public void run(Epoch epoch, Deadline deadline) {
         try {
             List<PermanentSlot> wanted = on.shared().recorded().settings().slots();
@@ -58,7 +67,7 @@ public final class SlotSuccession implements AutoCloseable {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .setCause(e)
-                    .log("the slots of the primary before are not looked after yet");
+                    .log("could not take over the replication slots of the previous primary yet");
         }
     }
 
@@ -74,7 +83,7 @@ public final class SlotSuccession implements AutoCloseable {
                     taken.add(slot.name());
                 }
             }
-            // A primary that is promoted again in its own epoch has all that it sent.
+            // A primary that is promoted again in its own epoch still has all the WAL that it sent.
             if (!taken.isEmpty() && !before.equals(epoch)) {
                 new SkippedWal(session).skip(LEAD);
             }
@@ -84,7 +93,10 @@ public final class SlotSuccession implements AutoCloseable {
         }
     }
 
-    /** Also from this agent, which may be moving it. One that is left though it is not sound is dropped later, by its mark. */
+    /**
+     * Terminates the session that uses the slot, which may be this agent advancing it, and drops the slot if it is not
+     * valid. If that fails, the slot's mark causes it to be dropped later.
+     */
     private void free(ServerSession session, PermanentSlot slot, boolean isUnsound, Deadline deadline) {
         try {
             if (!deadline.hasPassed()) {
@@ -98,7 +110,7 @@ public final class SlotSuccession implements AutoCloseable {
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("slot", slot.name())
                     .addKeyValue("reason", e.getMessage())
-                    .log("a slot could not be freed");
+                    .log("could not release a replication slot");
         }
     }
 }

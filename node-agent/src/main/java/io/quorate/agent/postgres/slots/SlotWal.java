@@ -18,13 +18,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a clone the WAL from before its backup that a copied slot needs. The primary keeps it for its own slot; once the copy is in place
- * this server does so, too.
+ * Fetches the WAL that a copied slot needs from before a clone's base backup. The primary retains that WAL for its own
+ * slot, and this server retains it too once the copy is installed.
  */
 final class SlotWal {
     private static final Logger LOG = LoggerFactory.getLogger(SlotWal.class);
 
-    /** Of a consumer that is further behind no copy is made: 1 GB, with PostgreSQL's default size. */
+    /**
+     * The largest number of segments to fetch, which is 1 GB with the default segment size. The slot of a consumer that
+     * lags further behind is not copied.
+     */
     private static final int MOST_SEGMENTS = 64;
 
     private static final int CHUNK = 1 << 20;
@@ -35,7 +38,7 @@ final class SlotWal {
         this.on = on;
     }
 
-    /** While no server runs here. */
+    /** Fetches the missing WAL segments of the slot from the upstream server. The local server must be stopped. */
     void bring(ServerSession upstream, String slot, Deadline deadline)
             throws IOException, SQLException, OperationFailed {
         String first = new WalSegments(on.files().wal()).firstPlace();
@@ -53,7 +56,7 @@ final class SlotWal {
             LOG.atWarn()
                     .addKeyValue("node", on.settings().node())
                     .log(
-                            "the consumer of slot {} is {} segments of WAL behind: they are not copied",
+                            "the consumer of slot {} is {} WAL segments behind, which is too many to copy",
                             slot,
                             missing.size());
             return;
@@ -61,7 +64,7 @@ final class SlotWal {
         Instant begin = Instant.now();
         for (String segment : missing) {
             if (deadline.hasPassed()) {
-                throw new OperationFailed("the WAL that slot " + slot + " needs takes too long to copy");
+                throw new OperationFailed("timed out while copying the WAL that slot " + slot + " needs");
             }
             copy(upstream, segment);
         }
@@ -70,7 +73,7 @@ final class SlotWal {
                     .addKeyValue("node", on.settings().node())
                     .addKeyValue("segments", missing.size())
                     .addKeyValue("took", Duration.between(begin, Instant.now()))
-                    .log("brought the WAL that the consumer of slot {} has still to read", slot);
+                    .log("copied the WAL that the consumer of slot {} has not read yet", slot);
         }
     }
 

@@ -20,30 +20,45 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Has a standby's copies of slots follow the primary's, and says which of them a consumer could go on with after a failover.
+ * Advances a standby's slot copies to follow the primary's slots, and marks which copies are valid for failover,
+ * meaning that a consumer could resume from them.
  *
- * <p>A logical slot needs the rows that the catalogs had when the changes were made. Its copy lies behind it, so the primary may have removed
- * some that only the copy needs. With hot_standby_feedback it keeps them for this standby, from the moment at which its slot for the standby
- * says so; what it had removed by then was of no use to its own slot. So a copy is sound as soon as it needs nothing older than the
- * primary's slot did at that moment, and not before. Another primary begins from the start. Used by one thread.
+ * <p>A logical slot needs the catalog rows as they were when the changes were made. A copy lags behind the primary's
+ * slot, so the primary may have removed rows that only the copy needs. With {@code hot_standby_feedback}, the primary
+ * retains such rows from the moment at which its physical slot for this standby shows a {@code catalog_xmin}. Rows
+ * removed before that moment were not needed by the primary's own logical slot. A copy is therefore valid once it needs
+ * nothing older than the primary's slot needed at that moment, and not earlier. With a new primary, this process starts
+ * over. Not thread-safe.
  */
 final class StandbySlotCopies {
     private static final Duration CONNECT = Duration.ofSeconds(2);
-    /** Each time PostgreSQL reads again from the eldest transaction on that was under way. */
+    /**
+     * The timeout for advancing a slot. Each time, PostgreSQL reads the WAL again from the oldest transaction that was
+     * in progress.
+     */
     private static final Duration ADVANCE = Duration.ofMinutes(1);
-    /** The connection, a lack of something, somebody who ended it: no fault of the copy's. */
+    /**
+     * Matches the SQLSTATEs of transient errors that are not caused by the copy, such as a lost connection,
+     * insufficient resources or a terminated session.
+     */
     private static final Pattern PASSING = Pattern.compile("null|(08|40|53|57).*");
 
     private static final String IN_USE = "55006";
-    /** Looks, five seconds apart: the standby tells its primary what it needs every ten seconds. */
+    /**
+     * The number of checks, five seconds apart, before a lagging copy is reported. A standby sends feedback to its
+     * primary every ten seconds.
+     */
     private static final int PATIENCE = 12;
 
-    /** Bytes of WAL. */
+    /** The largest distance by which a slot is advanced at once, in bytes of WAL. */
     private static final long LONGEST_STEP = 128L << 20;
 
     private final ServerContext on;
     private Epoch followed = Epoch.NONE;
-    /** What the primary's slot needed when it began to keep rows for this standby. */
+    /**
+     * The {@code catalog_xmin} that each of the primary's slots had when the primary began to retain rows for this
+     * standby.
+     */
     private final Map<String, Integer> kept = new HashMap<>();
 
     private final Map<String, Integer> looksBehind = new HashMap<>();
@@ -65,14 +80,14 @@ final class StandbySlotCopies {
         }
         String password = on.secrets().replicationPassword();
         try (ServerSession primary = on.sessions().openUpstream(upstream, password, deadline.atMost(CONNECT))) {
-            // First: what the primary's slots need is to be of a later moment.
+            // Read the feedback first: the state of the primary's slots must be from a later moment.
             Optional<Integer> feedback = Optional.ofNullable(ReplicationSlot.in(primary)
                             .get(UpstreamConfig.slotOf(on.settings().node())))
                     .flatMap(ReplicationSlot::catalogXmin);
             Map<String, ReplicationSlot> originals = ReplicationSlot.in(primary);
             for (PermanentSlot slot : wanted) {
                 ReplicationSlot original = originals.get(slot.name());
-                // One that is lost is made anew there, and has nothing to copy until then.
+                // The primary re-creates an invalidated slot, and there is nothing to copy until then.
                 if (original != null && original.isLike(slot) && !original.isLost()) {
                     follow(session, primary, slot, original, feedback, problems);
                 }
@@ -80,7 +95,7 @@ final class StandbySlotCopies {
         }
     }
 
-    /** One that cannot follow keeps no other from it. */
+    /** Synchronizes the copy of one slot. An SQL error for this slot does not affect the other slots. */
     private void follow(
             ServerSession session,
             ServerSession primary,
@@ -94,21 +109,21 @@ final class StandbySlotCopies {
             if (copy == null) {
                 begin(session, primary, slot, original, problems);
             } else if (copy.isLost()) {
-                replace(session, slot, "PostgreSQL has invalidated it", problems);
+                replace(session, slot, "PostgreSQL has invalidated the copy", problems);
             } else if (!hasWalFor(session, copy)) {
-                replace(session, slot, "its WAL is not here", problems);
+                replace(session, slot, "this node lacks the WAL that the copy needs", problems);
             } else if (copy.isWithin(Lsn.parse(session.text("SELECT pg_last_wal_replay_lsn()::text")))
                     && advance(slot, original, copy, problems)) {
                 mark(slot, original, copy, feedback, problems);
             }
         } catch (SQLException e) {
-            isBehind(slot, "it does not follow the primary's (" + e.getMessage() + ")", problems);
+            isBehind(slot, "it could not be advanced to the primary's position (" + e.getMessage() + ")", problems);
         }
     }
 
     private boolean hasWalFor(ServerSession session, ReplicationSlot slot) throws IOException, SQLException {
         if (slot.start().isEmpty()) {
-            // Not used yet; or PostgreSQL has given it up.
+            // The slot has not been used yet, or PostgreSQL has invalidated it.
             return slot.position().isEmpty();
         }
         return new WalSegments(on.files().wal()).reachBackTo(slot.start().get(), WalSegments.bytes(session));
@@ -123,12 +138,12 @@ final class StandbySlotCopies {
             throws IOException, SQLException {
         Optional<String> obstacle = ReplicationSlot.lackOfRoom(session);
         if (obstacle.isEmpty() && slot.isLogical() && !hasWalFor(session, original)) {
-            obstacle = Optional.of("its consumer is so far behind that this node has not all of its WAL");
+            obstacle = Optional.of("its consumer lags so far behind that this node lacks some of the required WAL");
         }
         if (obstacle.isPresent()) {
             on.slotMarks().unsound(slot.name(), followed);
             new SlotCopies(on).unstage(slot.name());
-            problems.add("slot " + slot.name() + " has no copy here: " + obstacle.get());
+            problems.add("slot " + slot.name() + " has no copy on this node: " + obstacle.get());
         } else if (slot.isLogical()) {
             kept.remove(slot.name());
             new SlotCopies(on).stage(primary, slot.name(), followed);
@@ -140,14 +155,17 @@ final class StandbySlotCopies {
 
     private void replace(ServerSession session, PermanentSlot slot, String reason, List<String> problems)
             throws IOException, SQLException {
-        problems.add("slot " + slot.name() + " has to be copied again: " + reason);
+        problems.add("slot " + slot.name() + " must be copied from the primary again: " + reason);
         on.slotMarks().unsound(slot.name(), followed);
         if (on.slotMarks().isUnsound(slot.name())) {
             ReplicationSlot.drop(session, slot.name());
         }
     }
 
-    /** False when nothing can be said of the copy, or it was of no use, and is dropped. */
+    /**
+     * Advances the copy towards the position of the primary's slot. Returns false if the state of the copy is unknown,
+     * or if the copy was unusable and has been dropped.
+     */
     private boolean advance(PermanentSlot slot, ReplicationSlot original, ReplicationSlot copy, List<String> problems)
             throws IOException, SQLException {
         if (original.position().isEmpty()
@@ -156,7 +174,7 @@ final class StandbySlotCopies {
                         .isPresent()) {
             return true;
         }
-        // In steps: one that takes longer than there is time for would begin again and again.
+        // Advance in steps, because a single step that exceeds the timeout would be repeated forever.
         long step = copy.position().map(Lsn::value).orElse(0L) + LONGEST_STEP;
         Lsn target = new Lsn(Math.min(original.position().get().value(), step));
         try (ServerSession session = on.sessions().open(ReplicationSlot.databaseOf(slot), Deadline.in(ADVANCE))) {
@@ -178,7 +196,7 @@ final class StandbySlotCopies {
                 throw e;
             }
             if (state.equals(IN_USE)) {
-                // Who receives from it here moves it, too.
+                // A consumer that is connected to this standby advances the slot itself.
                 return !slot.isLogical();
             }
             replace(session, slot, String.valueOf(e.getMessage()), problems);
@@ -193,7 +211,7 @@ final class StandbySlotCopies {
             Optional<Integer> feedback,
             List<String> problems)
             throws IOException {
-        // The primary goes on keeping what this standby has asked it for, also while an agent or a server starts again.
+        // The primary keeps retaining what this standby has requested, even across a restart of an agent or a server.
         boolean staysSound = on.slotMarks().isSound(slot.name(), followed) && feedback.isPresent();
         boolean isSound = slot.isLogical()
                 ? staysSound || isSound(slot.name(), original, copy, feedback)
@@ -206,18 +224,21 @@ final class StandbySlotCopies {
         on.slotMarks().unsound(slot.name(), followed);
         isBehind(
                 slot,
-                "it is not sound: if this node became primary, the slot would be made anew, and its consumer lack changes",
+                "if this node became the primary, the slot would be re-created and its consumer would miss changes",
                 problems);
     }
 
-    /** Told when it lasts. */
+    /** Counts a check in which the copy was not usable, and reports a problem if that state persists. */
     private void isBehind(PermanentSlot slot, String reason, List<String> problems) {
         if (looksBehind.merge(slot.name(), 1, Integer::sum) > PATIENCE) {
-            problems.add("the copy of slot " + slot.name() + " is of no use yet: " + reason);
+            problems.add("the copy of slot " + slot.name() + " is not ready for a failover yet: " + reason);
         }
     }
 
-    /** What the original still needs is there for the copy's consumer, too. */
+    /**
+     * Returns true if the copy is not ahead of the original, so that it retains everything that the original's consumer
+     * still needs.
+     */
     private static boolean isBehind(ReplicationSlot copy, ReplicationSlot original) {
         return copy.position().isPresent()
                 && original.position().filter(copy::isWithin).isPresent();

@@ -18,15 +18,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The physical slots by which this server keeps WAL for the standbys. Slots with other names are not Quorate's. One that PostgreSQL has
- * invalidated is made anew: no standby can use it again from version 18 on, and in 16 and 17 nothing is kept for the one that does.
+ * Manages the physical replication slots with which this server retains WAL for the standbys. Slots with other names do
+ * not belong to Quorate. A slot that PostgreSQL has invalidated is re-created, because no standby can reuse it in
+ * version 18 and later, and it retains no WAL for a standby that reuses it in versions 16 and 17.
  */
 public final class StandbySlots {
     private static final Duration POLL = Duration.ofMillis(50);
 
     /**
-     * Invalidated are those that are lost. While a standby uses one in 16 or 17 it is shown as unreserved, which no other is that needs
-     * nothing but the segment that is being written (slotfuncs.c, pg_get_replication_slots).
+     * Lists the physical slots and whether each is invalidated. An invalidated slot normally has the status
+     * {@code lost}. In versions 16 and 17, it has the status {@code unreserved} while a standby uses it. A valid slot
+     * that needs only the current WAL segment never has that status (slotfuncs.c, pg_get_replication_slots).
      */
     private static final String QUERY = "SELECT slot_name, active, CASE WHEN wal_status = 'lost' THEN true"
             + " WHEN active AND wal_status = 'unreserved' AND NOT pg_is_in_recovery()"
@@ -44,7 +46,11 @@ public final class StandbySlots {
 
     private StandbySlots() {}
 
-    /** @param isLost PostgreSQL has invalidated it */
+    /**
+     * The state of a physical slot.
+     *
+     * @param isLost true if PostgreSQL has invalidated the slot
+     */
     private record Slot(boolean isActive, boolean isLost) {}
 
     public static void keep(ServerSession session, Set<NodeId> standbys, Deadline deadline)
@@ -93,25 +99,31 @@ public final class StandbySlots {
         }
     }
 
-    /** Changes nothing: afterwards the session has in its caches what the other methods need. */
+    /** Runs the slot query without changing anything, so that the session's caches are warm for the other methods. */
     public static void rehearse(ServerSession session) throws SQLException {
         session.rows(QUERY);
     }
 
-    /** On a standby: the slots of its time as primary would keep WAL for nobody. */
+    /**
+     * Drops all inactive node slots. This is meant for a standby, where the slots from its time as primary would retain
+     * WAL that no node needs.
+     */
     public static void dropIdle(ServerSession session) throws SQLException {
         for (String slot : present(session).keySet()) {
             dropUnlessActive(session, slot);
         }
     }
 
-    /** Who streams by it, such as a node that is no member any more, loses its connection first, and may be back at once. */
+    /**
+     * Drops the slot, and retries until the deadline. A client that streams from the slot, such as a removed node, is
+     * disconnected first, but may reconnect immediately.
+     */
     private static void drop(ServerSession session, String slot, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         dropUnlessActive(session, slot);
         while (present(session).containsKey(slot)) {
             if (deadline.hasPassed()) {
-                throw new OperationFailed("slot " + slot + " is in use and cannot be dropped");
+                throw new OperationFailed("could not drop slot " + slot + ": the slot is in use");
             }
             session.rows("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = ?", slot);
             Thread.sleep(POLL.toMillis());
@@ -126,7 +138,7 @@ public final class StandbySlots {
                 slot);
     }
 
-    /** Quorate's. */
+    /** Returns the slots that belong to Quorate, by name. */
     private static Map<String, Slot> present(ServerSession session) throws SQLException {
         Map<String, Slot> present = new HashMap<>();
         for (var row : session.rows(QUERY)) {

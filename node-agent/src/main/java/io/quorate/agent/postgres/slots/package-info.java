@@ -1,4 +1,4 @@
-/** Replication slots: those of the standbys, and those that outlive their primary. */
+/** Manages replication slots: the physical slots of the standbys, and the permanent slots that survive a failover. */
 @NullMarked
 package io.quorate.agent.postgres.slots;
 

@@ -16,14 +16,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The WAL of this node that is not on another node's line.
+ * The part of this node's WAL that is not in another node's timeline history.
  *
- * @param fork where the two lines part, on the last timeline that they share
- * @param end where this node's WAL ends
- * @param stretches the way of this node's line from the fork to the end, one timeline after the other
+ * @param fork where the two histories diverge, on the last timeline that they share
+ * @param end the end of this node's WAL
+ * @param stretches this node's WAL from the fork to the end, one range per timeline
  */
 public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretches) {
-    /** The last part of a timeline is renamed when it is archived after a promotion. */
+    /**
+     * Matches a WAL segment name. The last segment of a timeline gets the suffix when it is archived after a promotion.
+     */
     private static final Pattern SEGMENT = Pattern.compile("([0-9A-F]{8})([0-9A-F]{8})([0-9A-F]{8})(\\.PARTIAL)?");
 
     private static final long FULL_ID = 1L << 32;
@@ -32,7 +34,7 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
         stretches = List.copyOf(stretches);
     }
 
-    /** A part of one timeline. */
+    /** A range of WAL on one timeline. */
     public record Stretch(Timeline timeline, Lsn from, Lsn to) {
         public long bytes() {
             return to.bytesSince(from);
@@ -40,9 +42,10 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
     }
 
     /**
-     * Empty when this node's WAL is a part of the other's line, or when the two histories have no timeline in common.
+     * Returns the divergence between two histories. Returns empty if this node's WAL is part of the other history, or
+     * if the two have no timeline in common.
      *
-     * @param theirEnd up to where the other's last timeline has been written
+     * @param theirEnd the end of the WAL on the other node's last timeline
      */
     public static Optional<Divergence> between(
             TimelineHistory ours, WalPosition ourEnd, TimelineHistory theirs, Lsn theirEnd) {
@@ -76,7 +79,7 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
         return end.lsn().bytesSince(fork.lsn());
     }
 
-    /** This node's line goes on after the fork on a timeline that the other never had. */
+    /** Returns true if this node's WAL continues after the fork on a timeline that the other node never had. */
     public boolean hasOwnTimeline() {
         return stretches.size() > 1;
     }
@@ -85,7 +88,7 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
         return stretches.stream().map(Stretch::timeline).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** How many segments it begins, ends or lies in. */
+    /** Returns the number of WAL segments that contain any part of the diverged WAL. */
     public long segmentCount(long segmentBytes) {
         return stretches.stream()
                 .mapToLong(stretch ->
@@ -93,7 +96,7 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
                 .sum();
     }
 
-    /** Whether the segment of this file name holds any of it. */
+    /** Returns true if the segment with this file name contains any of the diverged WAL. */
     public boolean touches(String fileName, long segmentBytes) {
         Matcher matcher = SEGMENT.matcher(fileName.toUpperCase(Locale.ROOT));
         if (!matcher.matches()) {
@@ -108,7 +111,10 @@ public record Divergence(WalPosition fork, WalPosition end, List<Stretch> stretc
                         number >= stretch.from().value() / segmentBytes && number <= lastByte(stretch) / segmentBytes);
     }
 
-    /** An end at the beginning of a segment needs nothing of it. */
+    /**
+     * Returns the position of the last byte of the range, so that a range that ends at a segment boundary does not
+     * include the next segment.
+     */
     private static long lastByte(Stretch stretch) {
         return Math.max(stretch.from().value(), stretch.to().value() - 1);
     }

@@ -20,11 +20,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The history files in {@code pg_wal}. PostgreSQL gives a promotion the number after the newest timeline whose history file exists,
- * and only looks at names: a placeholder for every missing number makes it take exactly the reserved one.
+ * Manages the timeline history files in {@code pg_wal}. At a promotion, PostgreSQL chooses the number after the newest
+ * timeline whose history file exists, and checks only the file names. A placeholder for every missing number therefore
+ * makes it choose exactly the reserved one.
  *
- * <p>A placeholder has an entry that leads nowhere, the same on all nodes: it comes into the WAL archive, where a recovery to the latest timeline
- * looks for one number after the other. Earlier releases made empty ones.
+ * <p>A placeholder contains one dummy entry, which is the same on all nodes. It is archived too, because a recovery to
+ * the latest timeline probes the archive for consecutive numbers. Earlier versions created empty placeholders.
  */
 public final class HistoryFiles {
     private static final Pattern NAME = Pattern.compile("([0-9A-F]{8})\\.history");
@@ -41,21 +42,24 @@ public final class HistoryFiles {
         this.owner = FileOwner.of(data);
     }
 
-    /** The name of a restore point in it has the database's encoding, and does not matter. */
+    /**
+     * Reads the history of a timeline. Restore point names in the file use the database encoding, but are irrelevant
+     * here.
+     */
     public TimelineHistory read(Timeline timeline) throws IOException {
         return TimelineHistory.parse(timeline, Files.readString(file(timeline), StandardCharsets.ISO_8859_1));
     }
 
     /**
-     * Makes PostgreSQL's next promotion take exactly this number. Returns the placeholders that were missing and are durable now.
+     * Ensures that PostgreSQL's next promotion chooses exactly this timeline number. Returns the placeholders that were
+     * created, which are durable.
      *
-     * @throws OperationFailed if a history file of this number, or of a later one, exists already
+     * @throws OperationFailed if a history file with this or a higher number already exists
      */
     public List<Timeline> reserve(Timeline timeline) throws IOException, OperationFailed {
         NavigableMap<Long, Boolean> present = present();
         if (!present.tailMap(timeline.number(), true).isEmpty()) {
-            throw new OperationFailed("timeline " + timeline + " cannot be taken: a history file of timeline "
-                    + present.lastKey() + " exists; reserve a number above it");
+            throw new OperationFailed("cannot use timeline " + timeline + ": a history file for timeline " + present.lastKey() + " already exists, so a higher number must be reserved");
         }
         List<Timeline> created = new ArrayList<>();
         for (long number = 2; number < timeline.number(); number++) {
@@ -69,7 +73,7 @@ public final class HistoryFiles {
         return created;
     }
 
-    /** The text of a timeline's file; empty for a placeholder, and where there is none. */
+    /** Returns the content of a timeline's history file, or empty if the file is missing or is a placeholder. */
     public Optional<String> text(Timeline timeline) throws IOException {
         Path file = file(timeline);
         return Files.exists(file) && !isPlaceholder(file)
@@ -77,12 +81,12 @@ public final class HistoryFiles {
                 : Optional.empty();
     }
 
-    /** With the bytes that {@link #text} gives. */
+    /** Writes a history file, in the same encoding that {@link #text} uses. */
     public void write(Timeline timeline, String text) throws IOException {
         DurableFiles.ownedBy(owner).write(file(timeline), text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Also in the place of an empty one. */
+    /** Writes a placeholder, replacing an empty one if it exists. */
     public void writePlaceholder(Timeline timeline) throws IOException {
         DurableFiles.ownedBy(owner).write(file(timeline), PLACEHOLDER);
     }
@@ -95,8 +99,8 @@ public final class HistoryFiles {
     }
 
     /**
-     * Repairs the history file that a recovery has just written. PostgreSQL starts it with a copy of the parent's file, and if that is a
-     * placeholder, the new file would pass for one too.
+     * Repairs the history file that a recovery has just written. PostgreSQL starts it with a copy of the parent's file,
+     * and if that is a placeholder, the new file would be mistaken for one too.
      */
     public void removeInheritedPlaceholder() throws IOException {
         Map.Entry<Long, Boolean> newest = present().lastEntry();
@@ -110,7 +114,7 @@ public final class HistoryFiles {
         }
     }
 
-    /** Takes placeholders back. */
+    /** Deletes the given placeholders. */
     public void remove(List<Timeline> placeholders) throws IOException {
         for (Timeline placeholder : placeholders) {
             Files.deleteIfExists(file(placeholder));
@@ -119,10 +123,10 @@ public final class HistoryFiles {
     }
 
     /**
-     * Removes the placeholders of a promotion that came to nothing: as the newest history file, an empty one would be taken for
-     * the latest timeline and end the start.
+     * Deletes the placeholders of a failed promotion. An empty placeholder that is the newest history file would be
+     * treated as the latest timeline and make the start fail.
      *
-     * @param known a timeline that the server has reached: its number and those below are no orphans
+     * @param known a timeline that the server has reached; placeholders up to this number are not orphans
      */
     public List<Timeline> removeOrphans(Timeline known) throws IOException {
         NavigableMap<Long, Boolean> present = present();
@@ -138,7 +142,10 @@ public final class HistoryFiles {
         return orphans;
     }
 
-    /** The newest timeline that is no placeholder, along which a server recovers; nothing on the first timeline. */
+    /**
+     * Returns the history of the newest timeline that is not a placeholder, which is the one that recovery follows.
+     * Returns empty on the first timeline.
+     */
     public Optional<TimelineHistory> newest() throws IOException {
         for (var entry : present().descendingMap().entrySet()) {
             boolean isPlaceholder = entry.getValue();
@@ -149,7 +156,7 @@ public final class HistoryFiles {
         return Optional.empty();
     }
 
-    /** By number; true for a placeholder. */
+    /** Returns the existing history files by timeline number, with the value true for a placeholder. */
     private NavigableMap<Long, Boolean> present() throws IOException {
         NavigableMap<Long, Boolean> present = new TreeMap<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(wal, "*.history")) {

@@ -16,21 +16,25 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The segment of WAL in which a timeline begins. A standby that goes over to a new timeline receives that segment from its first byte on,
- * though it has all of it under the old timeline's name. If that is cut short, whoever reads it next (a start, or the end of recovery in a
- * promotion) takes the file of the newest timeline and no other, and finds that it ends too early: a start waits for a primary to send
- * the rest, without one for ever and before it is consistent; a promotion ends in a PANIC.
+ * Detects and removes an incomplete copy of the WAL segment in which a timeline begins. A standby that switches to a
+ * new timeline receives that segment from its first byte, although it already has that data under the old timeline's
+ * name. If the transfer is interrupted, the next reader (a start, or the end of recovery in a promotion) uses only the
+ * newest timeline's file, and finds that it ends too early. A start then waits for a primary to send the rest, and
+ * without one never reaches consistency. A promotion fails with a PANIC.
  *
- * <p>A file that ends before its timeline begins has nothing that its parent's does not have: it is removed, and the parent's is read. What
- * was acknowledged stays, as the receiver flushes a file from its beginning. How far a file goes is told by the headers of its pages: a
- * page of which only a part has come onto the disk counts as whole.
+ * <p>A file that ends before its timeline begins contains nothing that its parent's file lacks, so it is removed and
+ * the parent's file is read instead. No acknowledged WAL is lost, because the receiver flushes a file from its
+ * beginning. The page headers determine how far a file extends, and a partially written page counts as complete.
  */
 public final class PartialSegment {
-    /** Of a page's header: behind magic number, flags and timeline stands its address, in this machine's order of bytes. */
+    /**
+     * The offset of the page address in a WAL page header. It follows the magic number, the flags and the timeline, in
+     * native byte order.
+     */
     private static final int ADDRESS_AT = 8;
 
     private static final int HEADER = 16;
-    /** As everybody leaves it. With pages of another size none would be found, and no file removed. */
+    /** The default WAL page size. With any other size no pages would be found, and no file would be removed. */
     private static final int PAGE = 8192;
 
     private static final long LOG_FILE = 1L << 32;
@@ -43,18 +47,18 @@ public final class PartialSegment {
         this.history = history;
     }
 
-    /** A timeline, and where it begins. */
+    /** A timeline and the position at which it begins. */
     private record Beginning(Timeline timeline, Lsn lsn) {}
 
     /**
-     * No server may run in the directory.
+     * Removes all incomplete segment files. No server may be running in the data directory.
      *
-     * @return what was removed
-     * @throws IllegalArgumentException for a history file that cannot be understood
+     * @return the removed files
+     * @throws IllegalArgumentException if a history file is malformed
      */
     public List<Path> removeUnfinished() throws IOException {
         List<Path> removed = new ArrayList<>();
-        // The oldest first: what is left in the end reaches as far as any of them.
+        // Remove the oldest first, so that the remaining files extend as far as any of the removed ones.
         for (Optional<Path> file = unfinished(); file.isPresent(); file = unfinished()) {
             Files.delete(file.get());
             removed.add(file.get());
@@ -66,9 +70,9 @@ public final class PartialSegment {
     }
 
     /**
-     * The oldest file that ends before its timeline begins. Also while a server runs.
+     * Returns the oldest file that ends before its timeline begins. May be called while a server is running.
      *
-     * @throws IllegalArgumentException for a history file that cannot be understood
+     * @throws IllegalArgumentException if a history file is malformed
      */
     public Optional<Path> unfinished() throws IOException {
         Optional<TimelineHistory> newest = history.newest();
@@ -83,7 +87,7 @@ public final class PartialSegment {
         return Optional.empty();
     }
 
-    /** Oldest first; the first one begins at 0. */
+    /** Returns the timelines of the history with their start positions, oldest first. The first one begins at 0. */
     private static List<Beginning> line(TimelineHistory newest) {
         List<Beginning> line = new ArrayList<>();
         Lsn begin = new Lsn(0);
@@ -95,7 +99,10 @@ public final class PartialSegment {
         return line;
     }
 
-    /** The next older file of the same segment is read once this one is gone: it has to reach farther. */
+    /**
+     * Returns true if the file is incomplete and the next older file of the same segment, which would be read instead,
+     * extends further.
+     */
     private boolean isUnfinished(Path file, Lsn begin, List<Beginning> ancestors) throws IOException {
         long segmentBytes = Files.size(file);
         long start = begin.value() - begin.value() % segmentBytes;
@@ -113,7 +120,7 @@ public final class PartialSegment {
         return false;
     }
 
-    /** How many pages there are from the beginning on without a gap, up to so many. */
+    /** Returns the number of consecutive valid pages at the start of the file, up to {@code needed}. */
     private static long pages(Path file, long start, long needed) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(HEADER).order(ByteOrder.nativeOrder());
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
@@ -128,7 +135,10 @@ public final class PartialSegment {
         return needed;
     }
 
-    /** Which size segments have, any of them tells. */
+    /**
+     * Returns the segment file that contains the position on the given timeline. The segment size is taken from the
+     * files themselves.
+     */
     private Optional<Path> file(Timeline timeline, Lsn lsn) throws IOException {
         String prefix = String.format(Locale.ROOT, "%08X%08X", timeline.number(), lsn.value() / LOG_FILE);
         try (var files = Files.newDirectoryStream(wal, prefix + "????????")) {

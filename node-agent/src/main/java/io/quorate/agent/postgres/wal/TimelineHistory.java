@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The ancestors of a timeline, oldest first, as its history file names them (manual, section 26.3.5).
+ * The ancestors of a timeline, oldest first, as listed in its history file (PostgreSQL manual, section 26.3.5).
  *
- * @param forks each ancestor, with the LSN at which its successor left it
+ * @param forks each ancestor, with the LSN at which the next timeline branched off
  */
 public record TimelineHistory(Timeline timeline, List<Fork> forks) {
     public static final String SUFFIX = ".history";
@@ -18,18 +18,18 @@ public record TimelineHistory(Timeline timeline, List<Fork> forks) {
         forks = List.copyOf(forks);
     }
 
-    /** Of the first timeline there is no file. */
+    /** Returns the history of timeline 1, which has no history file. */
     public static TimelineHistory first() {
         return new TimelineHistory(new Timeline(1), List.of());
     }
 
-    /** Whether it is this timeline, or an ancestor. */
+    /** Returns true if the given timeline is this timeline or one of its ancestors. */
     public boolean includes(Timeline other) {
         return timeline.equals(other)
                 || forks.stream().anyMatch(fork -> fork.timeline().equals(other));
     }
 
-    /** On which timeline the WAL begins that follows this place. */
+    /** Returns the timeline that contains the WAL immediately after the given LSN. */
     public Timeline timelineFrom(Lsn place) {
         return forks.stream()
                 .filter(fork -> fork.lsn().isAfter(place))
@@ -38,25 +38,29 @@ public record TimelineHistory(Timeline timeline, List<Fork> forks) {
                 .orElse(timeline);
     }
 
-    /** The ancestor, and where it was left. */
+    /** An ancestor timeline, and the LSN at which the next timeline branched off. */
     public record Fork(Timeline timeline, Lsn lsn) {}
 
     public static String fileName(Timeline timeline) {
         return String.format(Locale.ROOT, "%08X", timeline.number()) + SUFFIX;
     }
 
-    /** Of a file with such a name. */
+    /** Returns the timeline that a history file name refers to. */
     public static Timeline timeline(String fileName) {
         return new Timeline(Long.parseLong(fileName.substring(0, fileName.length() - SUFFIX.length()), 16));
     }
 
-    /** @throws IllegalArgumentException if a line is neither a comment nor timeline, LSN and reason */
+    /**
+     * Parses the content of a timeline history file.
+     *
+     * @throws IllegalArgumentException if a line is neither a comment nor an entry with timeline, LSN and reason
+     */
     public static TimelineHistory parse(Timeline timeline, String text) {
         List<Fork> forks = new ArrayList<>();
         text.lines().map(String::strip).filter(TimelineHistory::isEntry).forEach(line -> {
             String[] fields = line.split("\\s+", 3);
             if (fields.length < 2) {
-                throw new IllegalArgumentException("history of timeline " + timeline + ": line '" + line + "'");
+                throw new IllegalArgumentException("invalid line in the history file of timeline " + timeline + ": '" + line + "'");
             }
             forks.add(new Fork(new Timeline(Long.parseLong(fields[0])), Lsn.parse(fields[1])));
         });
@@ -64,8 +68,8 @@ public record TimelineHistory(Timeline timeline, List<Fork> forks) {
     }
 
     /**
-     * The timeline that this one continues. An ancestor that was left where it began never held WAL (a promotion onto it stopped
-     * half-way), so the one before it is meant.
+     * Returns the timeline that this one continues. An ancestor that ended where it began never contained WAL (its
+     * promotion was interrupted), so it is skipped.
      *
      * @throws IllegalArgumentException if there is no ancestor
      */

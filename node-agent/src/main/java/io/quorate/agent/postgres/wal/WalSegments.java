@@ -16,10 +16,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The files of a {@code pg_wal}: eight digits for the timeline, then sixteen that count the segments. */
+/**
+ * Lists the WAL segments in a {@code pg_wal} directory and manages their archive status. A segment name has eight
+ * digits for the timeline, followed by sixteen for the segment number.
+ */
 public final class WalSegments {
     public static final String NAME = "[0-9A-F]{24}";
-    /** Of the end of a name: the place in the WAL, whatever the timeline. */
+    /** The offset of the segment number in a file name. That part gives the WAL position regardless of the timeline. */
     private static final int PLACE = 8;
 
     private static final long BYTES_OF_FIRST_COUNTER = 1L << 32;
@@ -27,7 +30,10 @@ public final class WalSegments {
     private static final String READY = ".ready";
     private static final String DONE = ".done";
 
-    /** Marks an unarchived file that is kept from the archiver. PostgreSQL ignores this suffix, and does not recycle a file without {@code .done}. */
+    /**
+     * Marks an unarchived file that is withheld from the archiver. PostgreSQL ignores this suffix, and does not recycle
+     * a file without {@code .done}.
+     */
     private static final String HELD = ".held";
 
     private final Path directory;
@@ -36,12 +42,15 @@ public final class WalSegments {
         this.directory = directory;
     }
 
-    /** Of one, on this server. */
+    /** Returns the server's WAL segment size in bytes. */
     public static long bytes(ServerSession session) throws SQLException {
         return Long.parseLong(session.text("SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'"));
     }
 
-    /** Empty when there is none. */
+    /**
+     * Returns the lowest segment number (the file name without the timeline), or an empty string if there are no
+     * segments.
+     */
     public String firstPlace() throws IOException {
         return names().stream()
                 .map(name -> name.substring(PLACE))
@@ -49,13 +58,15 @@ public final class WalSegments {
                 .orElse("");
     }
 
-    /** Whether what begins there can be read. The files follow each other without a gap. */
+    /**
+     * Returns true if the directory has the WAL from the given LSN onward. The segments are assumed to be contiguous.
+     */
     public boolean reachBackTo(Lsn start, long segmentBytes) throws IOException {
         String first = firstPlace();
         return !first.isEmpty() && first.compareTo(place(start, segmentBytes)) <= 0;
     }
 
-    /** Where the segment of this name begins. */
+    /** Returns the LSN at which the named segment begins. */
     public static Lsn start(String name, long segmentBytes) {
         long high = Long.parseLong(name.substring(PLACE, 2 * PLACE), 16);
         long low = Long.parseLong(name.substring(2 * PLACE), 16);
@@ -78,8 +89,9 @@ public final class WalSegments {
     }
 
     /**
-     * Says of every segment here that it is archived. Those that a copy of a primary comes with are the primary's to archive: a server that is
-     * promoted while it still has one would archive it again, and many an archive refuses that, and all that follows.
+     * Marks every segment in the directory as archived. The primary is responsible for archiving the segments that come
+     * with a clone. A promoted standby would otherwise archive them again, and many archives reject a duplicate, which
+     * blocks all later segments.
      */
     public void markArchived(DurableFiles writer) throws IOException {
         for (String segment : names()) {
@@ -95,7 +107,10 @@ public final class WalSegments {
         }
     }
 
-    /** Names of what is here and waits for the archiver or is withheld from it, in its order: history files first, then by age. */
+    /**
+     * Returns the names of the existing files that are queued for the archiver or withheld from it, in the archiver's
+     * order: history files first, then oldest first.
+     */
     public List<String> unarchived() throws IOException {
         Path status = directory.resolve(STATUS);
         if (Files.notExists(status)) {
@@ -137,13 +152,13 @@ public final class WalSegments {
         return Files.exists(directory.resolve(name));
     }
 
-    /** It waits for the archiver no more, and does not count as archived either. */
+    /** Removes the file from the archiver's queue without marking it as archived. */
     public void forget(String name) throws IOException {
         Files.deleteIfExists(status(name, READY));
         Files.deleteIfExists(status(name, HELD));
     }
 
-    /** To be archived, also if it was taken for archived. */
+    /** Queues the file for the archiver, even if it was marked as archived. */
     public void await(DurableFiles writer, String name) throws IOException {
         setStatus(writer, name, READY);
     }
@@ -153,14 +168,14 @@ public final class WalSegments {
         setStatus(writer, name, HELD);
     }
 
-    /** Marks a file that was waiting as archived. */
+    /** Marks a queued or withheld file as archived. */
     public void archived(DurableFiles writer, String name) throws IOException {
         setStatus(writer, name, DONE);
     }
 
     /**
-     * Corrects the status files that pg_rewind has copied from its source. The source archives its own pending files: if this node archived one of
-     * them first, the source's archiver might be refused that file forever.
+     * Corrects the status files that pg_rewind has copied from its source. The source archives its own pending files:
+     * if this node archived one of them first, the archive might reject the source's copy forever.
      *
      * @param names the files that were unarchived on this node before the rewind
      */
@@ -178,7 +193,10 @@ public final class WalSegments {
         }
     }
 
-    /** Leaves exactly one status file. The archiver may rename {@code .ready} at any time, which at worst causes another attempt. */
+    /**
+     * Sets the archive status, leaving exactly one status file. The archiver may rename {@code .ready} at any time,
+     * which at worst causes another attempt.
+     */
     private void setStatus(DurableFiles writer, String name, String suffix) throws IOException {
         for (String other : List.of(DONE, READY, HELD)) {
             if (!other.equals(suffix)) {

@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** What people have put into a data directory beside the data: configuration, certificates. pg_upgrade leaves it behind. */
+/**
+ * Copies the files that operators have put into a data directory, such as configuration and certificates. pg_upgrade
+ * does not carry them over.
+ */
 public final class FormerConfiguration {
     private static final Set<String> PASSING =
             Set.of("PG_VERSION", "postmaster.pid", "postmaster.opts", "current_logfiles", "delete_old_cluster.sh");
@@ -15,7 +18,7 @@ public final class FormerConfiguration {
     private static final String OF_POSTGRES = "pg_";
     private static final String LOG = "log";
     private static final String LEFT = ".old";
-    /** A file that is longer is no configuration. */
+    /** The maximum size of a copied file. A larger file is not configuration. */
     private static final long LONGEST = 1 << 20;
 
     private final DurableFiles writer;
@@ -42,7 +45,10 @@ public final class FormerConfiguration {
         }
     }
 
-    /** Settings may include files from anywhere below the data directory. */
+    /**
+     * Returns true if the directory was created by an operator. Configuration may include files from anywhere inside
+     * the data directory.
+     */
     private static boolean isOfPeople(String name, Path to) {
         return name.endsWith(INCLUDED)
                 || (!name.startsWith(OF_POSTGRES) && !name.equals(LOG) && Files.notExists(to.resolve(name)));
@@ -50,7 +56,7 @@ public final class FormerConfiguration {
 
     private void copyDirectory(Path from, Path to) throws IOException {
         if (Files.isSymbolicLink(from)) {
-            // It leads to the same place from there.
+            // The link has the same target in the new directory.
             Files.createSymbolicLink(to, Files.readSymbolicLink(from));
         } else if (Files.isReadable(from)) {
             writer.makeDirectory(to);

@@ -34,40 +34,37 @@ final class ReturnCheck {
         this.present = presentVersion;
     }
 
-    /** A standby is cloned, so it only needs the programs. It learns their version from the copy that its last clone has moved aside. */
+    /**
+     * Checks a standby. It will be cloned, so it needs only the programs. Their version is taken from the copy that its
+     * last clone has retained.
+     */
     Findings ofStandby(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         Optional<Path> copy = new RetainedDirectories(on.files()).copyOf(system);
         Optional<Integer> version = copy.flatMap(DataDirectoryLook::majorVersion);
         if (version.isPresent()) {
             return Findings.of(UpgradeCheck.versionObstacles(on, version.get(), copy.orElseThrow(), deadline));
         }
-        String unknown = "this node has no copy of the retained data, so it could not check that their version of"
-                + " PostgreSQL is installed here: make sure that it is";
+        String unknown = "this node has no copy of the retained data, so it could not check that the required version of" + " PostgreSQL is installed; make sure that it is";
         return new Findings(List.of(), List.of(new Findings.Warning(unknown, false)), Optional.empty());
     }
 
     Findings ofPrimary(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
         Optional<Path> found = UpgradePlaces.kept(on, system);
         if (found.isEmpty()) {
-            return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system)
-                    + ") are not beside " + on.files().data() + ": they were removed"
-                    + (isUndo ? ", or have no pg_control" : ", or shared their files with the new ones (--link)")));
+            return Findings.of(List.of("the retained data (system identifier " + Long.toUnsignedString(system) + ") was not found next to " + on.files().data() + ": it was removed" + (isUndo ? ", or has no pg_control" : ", or shared its files with the new data (--link)")));
         }
         Path path = found.get();
         int version = DataDirectoryLook.majorVersion(path)
-                .orElseThrow(() -> new OperationFailed("the retained data in " + path + " have no PG_VERSION"));
+                .orElseThrow(() -> new OperationFailed("the retained data in " + path + " has no PG_VERSION"));
         if (isUndo && version < present && !UpgradePlaces.isRetainedByRestore(path)) {
-            return Findings.of(List.of("there is no restore to undo: the present data come from the upgrade from"
-                    + " PostgreSQL " + version + " to " + present
-                    + ". 'clusterctl upgrade-server --back' returns from an upgrade"));
+            return Findings.of(List.of("there is no restore to undo: the current data comes from the upgrade from" + " PostgreSQL " + version + " to " + present + ". Use 'clusterctl upgrade-server --back' to roll back an upgrade"));
         }
         RetainedData data = new RetainedData(on, path);
         List<String> obstacles = new ArrayList<>(UpgradeCheck.versionObstacles(on, version, path, deadline));
         List<String> defects = data.defects();
         if (!defects.isEmpty()) {
             obstacles.add(
-                    "the retained data in " + path + " cannot be used: " + String.join(", and ", defects)
-                            + ". Correct that (is a volume not mounted?), or restore that state from a backup with 'clusterctl restore --to'");
+                    "the retained data in " + path + " cannot be used: " + String.join(", and ", defects) + ". Correct this (check that all volumes are mounted), or restore that state from a backup with 'clusterctl restore --to'");
         }
         return new Findings(
                 obstacles,
@@ -75,14 +72,15 @@ final class ReturnCheck {
                 Optional.of(new Findings.Retained(path, system, version, present, data.stoppedAt())));
     }
 
-    /** A publisher does not send again what its subscriber has confirmed. */
+    /**
+     * Returns a warning for each subscription, because a publisher does not resend changes that its subscriber has
+     * confirmed.
+     */
     private List<Findings.Warning> subscriptions(Deadline deadline) throws SQLException {
         try (ServerSession session = on.sessions().open(deadline.atMost(QUERIES))) {
             return session.rows("SELECT DISTINCT quote_ident(subname) FROM pg_subscription ORDER BY 1").stream()
                     .map(row -> new Findings.Warning(
-                            "the publisher of subscription " + row.get(0).orElseThrow()
-                                    + " will not send again the changes that the present data have received: afterwards drop the"
-                                    + " subscription, truncate its tables and create it again",
+                            "the publisher of subscription " + row.get(0).orElseThrow() + " will not resend the changes that the current data has received; after the rollback, drop the" + " subscription, truncate its tables and create it again",
                             false))
                     .toList();
         }

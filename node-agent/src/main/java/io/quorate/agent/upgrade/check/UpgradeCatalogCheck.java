@@ -23,7 +23,10 @@ final class UpgradeCatalogCheck {
             "SELECT relname || '.' || attname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid"
                     + " WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind IN ('r', 'v') AND c.oid < 16384 AND attnum > 0";
 
-    /** Has the name, the value and the command that they belong to. The two excluded parameters name roles, which the temporary server lacks. */
+    /**
+     * Queries the name and value of each stored parameter, and the command that set it. The two excluded parameters
+     * name roles, which the temporary server lacks.
+     */
     private static final String SETTINGS =
             "SELECT * FROM (SELECT split_part(line, '=', 1) AS name, substr(line, strpos(line, '=') + 1), owner FROM ("
                     + "SELECT setconfig, CASE WHEN setrole <> 0 THEN 'ALTER ROLE ' || setrole::regrole || COALESCE(' IN DATABASE ' || quote_ident(datname), '')"
@@ -32,7 +35,10 @@ final class UpgradeCatalogCheck {
                     + " UNION ALL SELECT proconfig, 'ALTER ROUTINE ' || oid::regprocedure FROM pg_proc WHERE ? = 'functions' AND oid >= 16384"
                     + ") s (config, owner), unnest(config) line) entries WHERE name NOT IN ('role', 'session_authorization')";
 
-    /** Dependencies on built-in functions are not recorded, so the stored query is searched. */
+    /**
+     * Finds views that use removed objects. Dependencies on built-in functions are not recorded, so the stored query is
+     * searched.
+     */
     private static final String VIEWS =
             "SELECT ev_class::regclass || ' uses ' || proname || '()' FROM pg_rewrite r, pg_proc p"
                     + " WHERE r.oid >= 16384 AND p.oid < 16384 AND proname = ANY (string_to_array(?, ','))"
@@ -42,7 +48,10 @@ final class UpgradeCatalogCheck {
                     + " JOIN pg_class c ON c.oid = refobjid JOIN pg_attribute ON attrelid = c.oid AND attnum = refobjsubid"
                     + " WHERE r.oid >= 16384 AND c.oid < 16384 AND relname || '.' || attname = ANY (string_to_array(?, ',')) ORDER BY 1";
 
-    /** The body of a function is plain text, so a match is only a suspicion. An extension brings its own update. */
+    /**
+     * Finds functions that mention removed objects. A function body is plain text, so a match is only a suspicion.
+     * Extensions are skipped, because they provide their own updates.
+     */
     private static final String BODIES = "SELECT p.oid::regprocedure || ' mentions ' || name"
             + " FROM pg_proc p, unnest(string_to_array(?, ',')) name WHERE p.oid >= 16384 AND probin IS NULL"
             + " AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = p.oid AND deptype = 'e')"
@@ -51,7 +60,9 @@ final class UpgradeCatalogCheck {
             + " ELSE prosrc ~* ('\\m' || split_part(name, '.', 1) || '\\M') AND prosrc ~* ('\\m' || split_part(name, '.', 2) || '\\M') END"
             + " ORDER BY 1";
 
-    /** pg_dump writes the privileges of a system function if they differ from the initial ones. */
+    /**
+     * Finds system functions whose privileges differ from the initial ones, because pg_dump writes those privileges.
+     */
     private static final String GRANTS = "SELECT p.oid::regprocedure::text FROM pg_proc p"
             + " LEFT JOIN pg_init_privs ON classoid = 'pg_proc'::regclass AND objoid = p.oid WHERE p.oid < 16384"
             + " AND NOT (COALESCE(proacl, acldefault('f', proowner)) @> COALESCE(initprivs, acldefault('f', proowner))"
@@ -62,14 +73,18 @@ final class UpgradeCatalogCheck {
     private final String newVersion;
     private final Set<String> removed = new TreeSet<>();
 
-    /** @param trial a session with the temporary server of the new version */
+    /**
+     * Creates the check.
+     *
+     * @param trial a session with the temporary server of the new version
+     */
     UpgradeCatalogCheck(UpgradeFindings found, ServerSession trial, int targetVersion) {
         this.found = found;
         this.trial = trial;
         this.newVersion = "PostgreSQL " + targetVersion;
     }
 
-    /** Compares the system catalogs of both versions. It has to precede {@link #ofDatabase}. */
+    /** Compares the system catalogs of both versions. Must be called before {@link #ofDatabase}. */
     void ofCluster(ServerSession session) throws SQLException {
         for (String query : List.of(SYSTEM_FUNCTIONS, SYSTEM_COLUMNS)) {
             removed.addAll(column(session, query));
@@ -84,12 +99,10 @@ final class UpgradeCatalogCheck {
         settings(session, "functions", where);
         ifAny(
                 column(session, VIEWS, names, names),
-                uses -> found.obstacle("views" + where + " use what " + newVersion + " has removed: " + uses
-                        + ". Drop them, and create them for the new version afterwards"));
+                uses -> found.obstacle("views" + where + " use objects that " + newVersion + " has removed: " + uses + ". Drop these views, and recreate them after the upgrade"));
         ifAny(
                 column(session, BODIES, names),
-                uses -> found.warning("functions" + where + " may use what " + newVersion + " has removed: " + uses
-                        + ". Adapt them, or they fail when they are called"));
+                uses -> found.warning("functions" + where + " may use objects that " + newVersion + " has removed: " + uses + ". Adapt these functions, or they will fail when called"));
         List<String> granted = new ArrayList<>();
         for (String function : column(session, GRANTS)) {
             if (errorOf(trial, trial.text("SELECT format('SELECT %L::regprocedure', ?::text)", function))
@@ -103,7 +116,10 @@ final class UpgradeCatalogCheck {
                         + newVersion + " does not have: " + functions + ". Revert them with REVOKE or GRANT"));
     }
 
-    /** ALTER ROLE validates a parameter as the restore of the schema will, and applies nothing. */
+    /**
+     * Validates the stored parameters against the new version. ALTER ROLE checks a parameter as the schema restore
+     * will, without applying it.
+     */
     private void settings(ServerSession session, String source, String where) throws SQLException {
         for (List<String> row : rows(session, SETTINGS, source, source)) {
             String statement = trial.text(

@@ -16,7 +16,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** What speaks against another major release on this node, primary or standby, before anything is made for it. */
+/**
+ * Checks on one node, primary or standby, whether the data can be replaced by an upgrade, a restore or a rollback,
+ * before anything is prepared.
+ */
 public final class UpgradeCheck {
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
@@ -46,7 +49,8 @@ public final class UpgradeCheck {
     }
 
     /**
-     * Returns the parameters with which another major version would not start, and nothing for the present version.
+     * Returns the parameters with which another major version would not start. The list is empty for the current
+     * version.
      *
      * @param data the data directory whose postgresql.auto.conf that version would read
      * @throws OperationFailed if that version is not installed
@@ -59,12 +63,11 @@ public final class UpgradeCheck {
         return new SettingsTrial(on)
                 .problemsWith(on.programs().ofRelease(version, deadline), version, data, deadline).stream()
                         .map(
-                                problem -> "PostgreSQL " + version + " does not take the settings: " + problem
-                                        + " ('clusterctl settings set --reset NAME', ALTER SYSTEM RESET, or this node's own file)")
+                                problem -> "PostgreSQL " + version + " rejects the settings: " + problem + " (use 'clusterctl settings set --reset NAME' or ALTER SYSTEM RESET, or edit this node's own configuration file)")
                         .toList();
     }
 
-    /** It is cloned anew, whatever the primary does. */
+    /** Returns true if this node is a standby, which is cloned again regardless of what the primary does. */
     private boolean isStandby(Deadline deadline) throws SQLException {
         try (ServerSession session = on.sessions().open(deadline.atMost(CONNECT))) {
             return session.isTrue("SELECT pg_is_in_recovery()");

@@ -7,7 +7,10 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.upgrade.staging.BareConfig;
 import java.sql.SQLException;
 
-/** Finds the states of the data that pg_upgrade rejects, and what it does not transfer. The result is the same on all nodes, so only the primary runs it. */
+/**
+ * Finds conditions in the data that pg_upgrade rejects, and data that it does not transfer. The result is the same on
+ * all nodes, so only the primary runs this check.
+ */
 final class UpgradeDataCheck {
     /** The version that transfers most planner statistics, deprecates MD5 passwords, and classifies characters by the database's locale provider. */
     private static final int EIGHTEEN = 18;
@@ -15,7 +18,10 @@ final class UpgradeDataCheck {
     /** The version from which maintenance commands ignore the search_path of the session. */
     private static final int RESTRICTS_SEARCH_PATH = 17;
 
-    /** A function with a body in standard SQL has no source text, and its names are already resolved. */
+    /**
+     * Finds functions in indexes and materialized views that depend on the search_path. A function with a body in
+     * standard SQL has no source text, and its names are already resolved.
+     */
     private static final String NEED_SEARCH_PATH = "SELECT DISTINCT p.oid::regprocedure::text FROM pg_proc p"
             + " JOIN pg_language l ON l.oid = prolang JOIN pg_depend d ON refclassid = 'pg_proc'::regclass AND refobjid = p.oid"
             + " LEFT JOIN pg_rewrite r ON classid = 'pg_rewrite'::regclass AND r.oid = objid"

@@ -20,7 +20,7 @@ final class UpgradeFindings {
     private final Set<String> obstacles = new LinkedHashSet<>();
     private final Map<String, Boolean> warnings = new LinkedHashMap<>();
 
-    /** Refuses the upgrade. */
+    /** Records a problem that prevents the upgrade. */
     void obstacle(String text) {
         obstacles.add(text);
     }
@@ -29,7 +29,7 @@ final class UpgradeFindings {
         warnings.put(text, false);
     }
 
-    /** Warns of lost changes or wrong query results. */
+    /** Records a warning about lost changes or wrong query results. */
     void severe(String text) {
         warnings.put(text, true);
     }
@@ -41,7 +41,7 @@ final class UpgradeFindings {
         return new Findings(List.copyOf(obstacles), all, Optional.empty());
     }
 
-    /** Passes on the names as one list of limited length, unless there are none. */
+    /** Passes the names to the consumer as one list of limited length, unless there are none. */
     static void ifAny(Collection<String> names, Consumer<String> report) {
         if (!names.isEmpty()) {
             int more = names.size() - MOST_NAMES;
@@ -50,7 +50,7 @@ final class UpgradeFindings {
         }
     }
 
-    /** Returns the rows of a query, with an empty text for null. */
+    /** Returns the rows of a query, with an empty string for NULL. */
     static List<List<String>> rows(ServerSession session, String query, String... parameters) throws SQLException {
         return session.rows(query, parameters).stream()
                 .map(row -> row.stream().map(value -> value.orElse("")).toList())

@@ -16,9 +16,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Checks that this node's installation of the new version has the libraries, extensions, dictionaries and collations that the data use. */
+/**
+ * Checks that this node's installation of the new version has the libraries, extensions, dictionaries and collations
+ * that the data uses.
+ */
 final class UpgradeInstallationCheck {
-    /** In these queries, objects that users have created have OIDs from 16384 on. */
+    /**
+     * Queries the libraries of user-defined C functions. In all these queries, user-created objects have OIDs of 16384
+     * or higher.
+     */
     private static final String LIBRARIES =
             "SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid = prolang"
                     + " WHERE lanname = 'c' AND probin IS NOT NULL AND p.oid >= 16384";
@@ -30,7 +36,7 @@ final class UpgradeInstallationCheck {
             + " WHERE name IN ('session_preload_libraries', 'local_preload_libraries', 'archive_library')"
             + " UNION SELECT 'the output plugin of a slot', plugin FROM pg_replication_slots WHERE plugin IS NOT NULL";
 
-    /** The template of a dictionary is built in, or belongs to an extension. */
+    /** Queries the user-defined text search dictionaries whose template is built in or belongs to an extension. */
     private static final String DICTIONARIES =
             "SELECT quote_ident(dictname), quote_ident(tmplname), dictinitoption, quote_ident(extname)"
                     + " FROM pg_ts_dict d JOIN pg_ts_template t ON t.oid = dicttemplate"
@@ -38,7 +44,7 @@ final class UpgradeInstallationCheck {
                     + " LEFT JOIN pg_extension e ON e.oid = refobjid"
                     + " WHERE d.oid >= 16384 AND dictinitoption IS NOT NULL AND (t.oid < 16384 OR extname IS NOT NULL)";
 
-    /** The columns of the locale have been renamed twice. */
+    /** Queries the collations in use. The locale column has been renamed twice, so it is read through JSON. */
     private static final String COLLATIONS = "SELECT collprovider::text,"
             + " COALESCE(to_jsonb(c) ->> 'colllocale', to_jsonb(c) ->> 'colliculocale', collcollate::text), collversion"
             + " FROM pg_collation c WHERE collprovider IN ('c', 'i') AND (oid >= 16384 OR oid IN"
@@ -51,14 +57,21 @@ final class UpgradeInstallationCheck {
     private final ServerSession trial;
     private final String newVersion;
 
-    /** Each maps what is needed to those that need it, so that the temporary server is asked once for all databases. */
+    /**
+     * This map and the following ones map each requirement to its users, so that the temporary server is queried once
+     * for all databases.
+     */
     private final Map<String, Set<String>> libraries = new LinkedHashMap<>();
 
     private final Map<List<String>, Set<String>> extensions = new LinkedHashMap<>();
     private final Map<List<String>, Set<String>> dictionaries = new LinkedHashMap<>();
     private final Map<List<String>, Set<String>> collations = new LinkedHashMap<>();
 
-    /** @param trial a session with the temporary server of the new version */
+    /**
+     * Creates the check.
+     *
+     * @param trial a session with the temporary server of the new version
+     */
     UpgradeInstallationCheck(UpgradeFindings found, ServerSession trial, int targetVersion) {
         this.found = found;
         this.trial = trial;
@@ -89,7 +102,7 @@ final class UpgradeInstallationCheck {
                 each -> users.computeIfAbsent(each, none -> new TreeSet<>()).add(user));
     }
 
-    /** Tries all that was collected on the temporary server. */
+    /** Tests all collected requirements on the temporary server. */
     void run() throws SQLException {
         for (Map.Entry<String, Set<String>> library : libraries.entrySet()) {
             errorOf(trial, trial.text("SELECT format('LOAD %L', ?::text)", library.getKey()))
@@ -130,7 +143,7 @@ final class UpgradeInstallationCheck {
             String update = trial.text("SELECT format('ALTER EXTENSION %I UPDATE', ?::text)", name);
             String other = "has version " + offered.get(0) + " in " + newVersion;
             if (hasPath) {
-                report(databases, found::warning, subject, other + ": afterwards run " + update);
+                report(databases, found::warning, subject, other + ": after the upgrade, run " + update);
             } else {
                 report(
                         databases,
@@ -142,7 +155,10 @@ final class UpgradeInstallationCheck {
         }
     }
 
-    /** The options are SQL that the old server has quoted, as pg_dump takes them. */
+    /**
+     * Tests one dictionary on the temporary server. Its options are SQL that the old server has quoted, and are used as
+     * pg_dump uses them.
+     */
     private void dictionary(List<String> row, Set<String> databases) throws SQLException {
         trial.execute("BEGIN");
         Optional<String> error = errorOf(
@@ -159,7 +175,10 @@ final class UpgradeInstallationCheck {
                         + ". Copy its files into the tsearch_data directory of that version"));
     }
 
-    /** pg_upgrade records the new version for the predefined collations, so PostgreSQL itself would not warn afterwards. */
+    /**
+     * Compares the version of one collation. pg_upgrade records the new version for the predefined collations, so
+     * PostgreSQL itself would not warn afterwards.
+     */
     private void collation(List<String> row, Set<String> databases) throws SQLException {
         String locale = row.get(1);
         String recorded = row.get(2);

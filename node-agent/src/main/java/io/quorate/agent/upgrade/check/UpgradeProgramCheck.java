@@ -22,7 +22,7 @@ import java.util.TreeMap;
 
 /** Checks the programs on this node that the cluster depends on after a major upgrade. */
 final class UpgradeProgramCheck {
-    /** What the agent and pg_upgrade start. Any node may become the primary. */
+    /** The programs that the agent and pg_upgrade run. All nodes need them, because any node may become the primary. */
     private static final List<String> PROGRAMS = List.of(
             "initdb",
             "pg_basebackup",
@@ -54,7 +54,7 @@ final class UpgradeProgramCheck {
         this.target = targetVersion;
     }
 
-    /** Returns whether the installation is complete. */
+    /** Returns true if the installation has all required programs. */
     boolean ofInstallation(Path binaries) {
         List<String> missing = PROGRAMS.stream()
                 .filter(program -> !Files.isExecutable(binaries.resolve(program)))
@@ -81,9 +81,7 @@ final class UpgradeProgramCheck {
                         .filter(name -> texts.getOrDefault(name, "").contains(old))
                         .toList(),
                 names -> found.warning(
-                        "these settings, or the scripts that they run, name the installation of PostgreSQL " + present
-                                + " in " + old + ": " + names + ". Change them to PostgreSQL " + target
-                                + " with the upgrade"));
+                        "these settings, or the scripts that they run, refer to the installation of PostgreSQL " + present + " in " + old + ": " + names + ". Change them to PostgreSQL " + target + " as part of the upgrade"));
         boolean isArchiving = !session.text("SHOW archive_mode").equals("off")
                 && ARCHIVING.stream()
                         .anyMatch(name -> !texts.getOrDefault(name, "").isBlank());
@@ -101,10 +99,7 @@ final class UpgradeProgramCheck {
         }
         if (isArchiving && !isManaged) {
             found.warning(
-                    "a recovery from the WAL archive cannot cross the upgrade, and the archive may reject the WAL of"
-                            + " the new system or have files of the same names: afterwards "
-                            + (isPgBackRest ? "run pgbackrest stanza-upgrade" : "archive into a new, empty location")
-                            + " and take a base backup at once");
+                    "recovery from the WAL archive cannot cross the upgrade, and the archive may reject the WAL of" + " the new system or have files with the same names: after the upgrade, " + (isPgBackRest ? "run pgbackrest stanza-upgrade" : "archive into a new, empty location") + " and take a base backup immediately");
         }
     }
 

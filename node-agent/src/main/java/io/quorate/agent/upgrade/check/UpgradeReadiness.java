@@ -23,11 +23,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Runs the checks of one node, primary or standby, for what works now and may not work after a major upgrade. */
+/**
+ * Runs the checks on one node, primary or standby, for features that work now but may not work after a major upgrade.
+ */
 final class UpgradeReadiness {
     private static final Duration STATEMENT = Duration.ofMinutes(2);
 
-    /** An empty database system, and its first WAL. */
+    /** The disk space needed for an empty database system and its first WAL. */
     private static final long EMPTY_SYSTEM = 100L << 20;
 
     /** The newest version that Quorate is tested with. */
@@ -36,7 +38,10 @@ final class UpgradeReadiness {
     private static final String DATABASES =
             "SELECT datname, quote_ident(datname) FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1";
 
-    /** The next start reads the files, and the running server may have been started without a missing library. */
+    /**
+     * Queries shared_preload_libraries from the files. The next start reads the files, whereas the running server may
+     * have been started without a missing library.
+     */
     private static final String PRELOADED = "SELECT COALESCE((SELECT setting FROM pg_file_settings"
             + " WHERE lower(name) = 'shared_preload_libraries' ORDER BY seqno DESC LIMIT 1), '')";
 
@@ -56,12 +61,11 @@ final class UpgradeReadiness {
     Findings run(Deadline deadline) throws IOException, SQLException, OperationFailed, InterruptedException {
         if (target <= present) {
             return Findings.of(
-                    List.of("the data are of PostgreSQL " + present + " already: expected a later release than that"));
+                    List.of("the cluster already runs PostgreSQL " + present + ": expected a later major version"));
         }
         PostgresPrograms later = on.programs().ofRelease(target, deadline);
         if (target > NEWEST) {
-            found.severe("this version of Quorate is tested with PostgreSQL up to " + NEWEST
-                    + ": install one that supports " + target + " first");
+            found.severe("this version of Quorate is tested with PostgreSQL up to " + NEWEST + ": first install a Quorate version that supports PostgreSQL " + target);
         }
         UpgradeCheck.versionObstacles(on, target, on.files().data(), deadline).forEach(found::obstacle);
         links();
@@ -114,7 +118,7 @@ final class UpgradeReadiness {
         }
         if (libraries.isEmpty() || server.start("", path, deadline).isPresent()) {
             throw new OperationFailed(
-                    "a temporary server of PostgreSQL " + target + " does not start: " + failure.get());
+                    "could not start a temporary PostgreSQL " + target + " server: " + failure.get());
         }
         found.obstacle("PostgreSQL " + target + " does not start with shared_preload_libraries = '" + libraries + "': "
                 + failure.get() + ". Install the library for that version, or remove it from the parameter");
@@ -148,7 +152,10 @@ final class UpgradeReadiness {
         installation.run();
     }
 
-    /** The data directory is renamed during the upgrade, which breaks an absolute link into it. */
+    /**
+     * Checks the symbolic links. The data directory is renamed during the upgrade, which breaks an absolute link into
+     * it.
+     */
     private void links() throws IOException {
         List<Path> links =
                 new ArrayList<>(LinkedDirectories.tablespaceLinks(on.files().data()));
@@ -158,8 +165,7 @@ final class UpgradeReadiness {
             if (Files.isSymbolicLink(link)
                     && Files.readSymbolicLink(link).isAbsolute()
                     && destination.startsWith(on.files().data())) {
-                found.obstacle(link + " leads to " + destination
-                        + ", which is inside the data directory: move it to another location");
+                found.obstacle(link + " points to " + destination + ", which is inside the data directory: move it to another location");
             }
         }
     }
@@ -176,7 +182,6 @@ final class UpgradeReadiness {
             }
         }
         return room.shortage()
-                .map(shortage -> "there is no room for a copy of the data: " + shortage
-                        + (isStandby || isLinked ? "" : "; --link needs none, and has no way back"));
+                .map(shortage -> "not enough disk space for a copy of the data: " + shortage + (isStandby || isLinked ? "" : "; --link needs no copy, but cannot be rolled back"));
     }
 }

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** Finds the replication from and to other systems that a major upgrade interrupts (manual of PostgreSQL 17, "Upgrading logical replication"). */
 final class UpgradeReplicationCheck {
-    /** From this version of the old data on, pg_upgrade keeps the tables and the origin of a subscription. */
+    /** The first version of the old data for which pg_upgrade keeps the tables and the origin of a subscription. */
     private static final int KEEPS_SUBSCRIPTIONS = 17;
 
     private static final String SUBSCRIPTIONS = "SELECT quote_ident(subname), quote_literal(subname),"
@@ -46,12 +46,11 @@ final class UpgradeReplicationCheck {
     void ofNode(ServerSession session, boolean isStandby) throws SQLException {
         for (String slot : column(session, SLOTS, "logical")) {
             String loss =
-                    "the logical slot " + slot + " would not come with the data, and its consumer would lack changes: ";
+                    "the upgrade does not preserve the logical slot " + slot + ", so its consumer would miss changes: ";
             if (isStandby) {
-                found.severe(loss + "drop it, and give the consumer a new copy after the upgrade");
+                found.severe(loss + "drop the slot, and give the consumer a new copy of the data after the upgrade");
             } else {
-                found.obstacle(loss + "take it out first ('clusterctl settings set --remove-slot', or"
-                        + " pg_drop_replication_slot), and give the consumer a new copy afterwards");
+                found.obstacle(loss + "remove the slot first ('clusterctl settings set --remove-slot', or" + " pg_drop_replication_slot), and give the consumer a new copy of the data after the upgrade");
             }
         }
         ifAny(
@@ -78,7 +77,7 @@ final class UpgradeReplicationCheck {
                                 + " Afterwards call pg_replication_origin_create and pg_replication_origin_advance for each before you start it"));
     }
 
-    /** Checks the subscriptions of the database that the session is in. */
+    /** Checks the subscriptions of the session's database. */
     void ofDatabase(ServerSession session, String database) throws SQLException {
         boolean isKept = present >= KEEPS_SUBSCRIPTIONS;
         for (List<String> row : rows(session, SUBSCRIPTIONS, isKept ? "ri" : "r")) {

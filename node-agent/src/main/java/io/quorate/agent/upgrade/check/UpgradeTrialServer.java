@@ -26,8 +26,9 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * An empty, temporary server of the version that the cluster is to be upgraded to. The checks ask it instead of keeping lists of what each version
- * has removed, so they also see how this node's installation was built. It listens on a private socket only.
+ * An empty, temporary server of the version that the cluster is to be upgraded to. The checks query it instead of
+ * keeping lists of what each version has removed, so they also see how this node's installation was built. It listens
+ * on a private socket only.
  */
 final class UpgradeTrialServer {
     private static final Duration TO_END = Duration.ofSeconds(30);
@@ -65,7 +66,10 @@ final class UpgradeTrialServer {
                 deadline);
     }
 
-    /** Returns the server's error if it does not start with these values of shared_preload_libraries and dynamic_library_path. */
+    /**
+     * Starts the server with these values of shared_preload_libraries and dynamic_library_path. Returns the server's
+     * error if it does not start.
+     */
     Optional<String> start(String libraries, String libraryPath, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         on.writer().writeForThisRun(hba(), "local all all trust\n");
@@ -109,18 +113,21 @@ final class UpgradeTrialServer {
     /** Returns the errors that this node's pg_hba.conf has in the new version. No further session can be opened afterwards. */
     List<String> hbaErrors(ServerSession session) throws IOException, SQLException {
         on.writer().writeForThisRun(hba(), Files.readAllBytes(on.files().hba()));
-        // A rule with a type was accepted, and has only a remark such as that this server has no TLS.
+        // A rule with a type was accepted, and its error is only a note, for example that this server has no TLS.
         return UpgradeFindings.column(
                 session,
                 "SELECT 'line ' || line_number || ': ' || error FROM pg_hba_file_rules WHERE error IS NOT NULL AND type IS NULL");
     }
 
-    /** Lies beside the real file, because included files are relative to it. */
+    /** Returns the temporary pg_hba.conf. It is next to the real file, because included files are relative to it. */
     private Path hba() {
         return on.files().state().resolve("upgrade_trial_hba.conf");
     }
 
-    /** Runs a statement and returns the server's error, if there is one. A lost connection is no answer, and is thrown. */
+    /**
+     * Runs a statement and returns the server's error, if there is one. A lost connection is not such an error, and is
+     * thrown.
+     */
     static Optional<String> errorOf(ServerSession session, String statement) throws SQLException {
         try {
             session.execute(statement);
@@ -144,7 +151,7 @@ final class UpgradeTrialServer {
         }
     }
 
-    /** Tries pg_ctl first, because a killed server leaves its shared memory behind. */
+    /** Stops the server. It tries pg_ctl first, because a killed server leaves its shared memory behind. */
     private void stop() throws OperationFailed, InterruptedException {
         if (processes.postmaster().isPresent()) {
             ProgramRun unused = programs.run(

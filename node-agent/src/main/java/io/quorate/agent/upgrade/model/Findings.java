@@ -61,7 +61,7 @@ public record Findings(
      *
      * @param system its system identifier, unsigned
      * @param version its major version of PostgreSQL
-     * @param presentVersion that of the data that it would replace
+     * @param presentVersion the major version of the data that it would replace
      * @param stoppedAt the time of its last checkpoint
      */
     public record Retained(Path path, long system, int version, int presentVersion, Instant stoppedAt) {}

@@ -8,33 +8,38 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Takes this node's data to another major release of PostgreSQL, or back, or to an earlier state. Both database systems stand beside each other until the log says which
- * one is the cluster's: each start behind the fence puts that one into the data directory's place. Every method blocks.
+ * Upgrades this node's data to another major version of PostgreSQL, rolls that back, or restores an earlier state. The
+ * old and the new database system exist side by side until the Raft log records which one belongs to the cluster. Each
+ * fenced start moves that one to the path of the data directory. Every method blocks.
  */
 public interface MajorUpgrade {
     /**
-     * What speaks against it on this node, and what will not work as before, with the remedies. The server runs, and goes on.
+     * Checks what prevents the operation on this node and what will not work as before, with the remedies. The server
+     * keeps running.
      *
-     * @param isTrial nothing is left of it afterwards; otherwise {@link #make} follows
-     * @param phases is told how far it is, in words for people
+     * @param isTrial whether this is a dry run, which leaves nothing behind; otherwise {@link #make} follows
+     * @param phases receives progress messages for the operator
      */
     ActionResult<Findings> prepare(UpgradeOrder order, boolean isTrial, Consumer<String> phases, Duration limit);
 
     /**
-     * While the primary's server is down, after a shutdown in order. When it fails, the next start uses the old data.
+     * Creates the new data while the primary's server is down after a clean shutdown. If this fails, the next start
+     * uses the old data.
      *
-     * @return what the log has to be told
+     * @return the result to record in the Raft log
      */
     ActionResult<NewSystem> make(UpgradeOrder order, Duration limit);
 
-    /** The log will never be told of it: the next start uses the old data. */
+    /** Abandons the new data because it will never be recorded in the Raft log. The next start uses the old data. */
     ActionResult<Void> giveUp();
 
     /**
-     * @param before system identifier, unsigned
-     * @param after the same of the new data
-     * @param release major release of the new data
-     * @param extensions script that brings extensions to the versions of the new release; empty when there is none to run
+     * The database system that an operation has created.
+     *
+     * @param before the system identifier of the old data, unsigned
+     * @param after the system identifier of the new data, unsigned
+     * @param release the major version of the new data
+     * @param extensions the script that updates the extensions for the new version; empty if none is needed
      * @param recovered where the recovery of a restore has ended; empty for other operations
      */
     record NewSystem(

@@ -5,14 +5,18 @@ import io.quorate.agent.backup.model.RestorePoint;
 import java.util.Optional;
 
 /**
- * Which database system the cluster's data are to go on in.
+ * A request to replace the cluster's data with another database system: an upgrade, a restore, or a return to retained
+ * data.
  *
- * @param release major release of PostgreSQL, such as 18; of no meaning with {@code backTo} and {@code restore}
- * @param isLinked the new data share their files with the old ones: that is quick and needs no room, and there is no way back
- * @param backTo the database system that the data had before an upgrade, unsigned: it is used again as it was left
- * @param restore a state of before, out of a backup
- * @param isUndo with {@code backTo}: the operator asked to undo a restore, so the order must not undo an upgrade
- * @param showsWarnings the client displays warnings. Otherwise a severe warning is a reason to refuse
+ * @param release the major version of PostgreSQL, such as 18; ignored with {@code backTo} and {@code restore}
+ * @param isLinked whether the new data shares its files with the old data, which is fast and needs no disk space but
+ *     cannot be rolled back
+ * @param backTo the unsigned identifier of the database system from before an upgrade, which is used again in the state
+ *     in which it was left
+ * @param restore the earlier state to restore from a backup
+ * @param isUndo with {@code backTo}: whether the operator asked to undo a restore, so that the request must not undo an
+ *     upgrade
+ * @param showsWarnings whether the client displays warnings; otherwise a severe warning is a reason to refuse
  * @param recoveryPlan with {@code restore}: the plan that the check has made, and whose backup it has copied
  */
 public record UpgradeOrder(
@@ -37,7 +41,7 @@ public record UpgradeOrder(
         return new UpgradeOrder(0, false, Optional.empty(), Optional.of(point), false, false, Optional.empty());
     }
 
-    /** Returns the order that carries out what the check has prepared. */
+    /** Returns the request that carries out what the check has prepared. */
     public UpgradeOrder after(Findings check) {
         return new UpgradeOrder(release, isLinked, backTo, restore, isUndo, showsWarnings, check.recoveryPlan());
     }

@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The configuration of the servers that pg_upgrade starts: only what the data need, so that neither release meets a setting that it does not know.
- * The old one's WAL that has to go into an archive waits there until the server proper runs again; the new one's begins after the upgrade. They let in whoever reaches their socket, and that is PostgreSQL's own user.
+ * Writes the configuration of the temporary servers that pg_upgrade starts. It contains only what the data needs, so
+ * that neither major version encounters an unknown parameter. WAL of the old server that must be archived waits until
+ * the regular server runs again; archiving for the new server begins after the upgrade. Both servers trust every
+ * connection on their socket, which only PostgreSQL's operating system user can access.
  */
 public final class BareConfig {
     private static final String NAMES = "SELECT name, setting FROM pg_settings WHERE name IN"
@@ -21,7 +23,10 @@ public final class BareConfig {
 
     private static final String ARCHIVE = "archive_mode";
 
-    /** Limits the replication origins from PostgreSQL 18 on, in the place of max_replication_slots. Its default is 10. */
+    /**
+     * The parameter that limits the replication origins since PostgreSQL 18, instead of max_replication_slots. Its
+     * default is 10.
+     */
     private static final String ORIGINS = "max_active_replication_origins";
 
     private static final int FIRST_WITH_ORIGINS = 18;
@@ -58,14 +63,15 @@ public final class BareConfig {
     public void write(ServerSession present, int targetVersion) throws IOException, SQLException {
         Path hba = hba(on.files());
         on.writer().write(hba, "local all all trust\n");
-        StringBuilder ofNew = new StringBuilder("# For the moments of an upgrade.\n");
+        StringBuilder ofNew = new StringBuilder("# Temporary configuration, used only during an upgrade.\n");
         ofNew.append(ConfigText.setting("hba_file", hba.toString()));
-        // An apply worker would confirm changes to its publisher that the new data may not get.
+        // An apply worker would confirm changes to its publisher that may not reach the new data.
         ofNew.append(ConfigText.setting("max_logical_replication_workers", "0"));
         StringBuilder archive = new StringBuilder();
         for (List<Optional<String>> row : present.rows(NAMES)) {
             String name = row.get(0).orElseThrow();
-            // Without an archive_command nothing would ever remove the WAL of all that is restored.
+            // Only the old server gets archive_mode. Without an archive_command, nothing would ever remove the WAL that
+            // the new server writes while the schema is restored.
             (name.equals(ARCHIVE) ? archive : ofNew)
                     .append(ConfigText.setting(name, row.get(1).orElse("")));
         }
@@ -74,14 +80,20 @@ public final class BareConfig {
         on.writer().write(ofNew(on.files()), ofNew.toString());
     }
 
-    /** Returns the value of max_active_replication_origins that keeps the present limit, unless the default is enough. */
+    /**
+     * Returns the value of max_active_replication_origins that keeps the current limit, or empty if the default is
+     * enough.
+     */
     public static Optional<String> originLimit(ServerSession present, int targetVersion) throws SQLException {
         return targetVersion < FIRST_WITH_ORIGINS
                 ? Optional.empty()
                 : present.rows(ORIGIN_LIMIT).stream().findFirst().flatMap(row -> row.get(0));
     }
 
-    /** Adds that value to postgresql.auto.conf of the new data. The operator cannot set it beforehand, because the old version rejects it. */
+    /**
+     * Adds max_active_replication_origins to postgresql.auto.conf of the new data. The operator cannot set it
+     * beforehand, because the old version rejects it.
+     */
     public void keepOriginLimit(Path data) throws IOException {
         Path file = data.resolve(ServerFiles.AUTO_CONFIG);
         for (String line : ConfigText.lines(RawText.read(ofNew(on.files())))) {

@@ -60,7 +60,7 @@ public final class RetainedData {
         on.writer().write(inventory.get(), text.toString());
     }
 
-    /** Returns what is missing or in use, as sentences. */
+    /** Returns a message for each part of the data that is missing or in use. */
     public List<String> defects() throws IOException {
         List<String> defects = new ArrayList<>();
         if (new DataDirectoryProcesses(files.data()).postmaster().isPresent()) {
@@ -101,7 +101,10 @@ public final class RetainedData {
         }
     }
 
-    /** Returns nothing for data that an earlier agent has retained, or that a server has changed since. */
+    /**
+     * Returns the recorded inventory. It is empty for data that an earlier agent version retained, or that a server has
+     * changed since.
+     */
     private Properties recorded() throws IOException {
         Properties recorded = new Properties();
         Optional<Path> inventory = inventory().filter(Files::exists);
@@ -132,7 +135,10 @@ public final class RetainedData {
         return LinkedDirectories.inTablespace(files.data(), root);
     }
 
-    /** Skips unlogged relations: a server that is started to read the retained data removes their files. */
+    /**
+     * Counts the relation files. Unlogged relations are skipped, because a server that is started to read the retained
+     * data removes their files.
+     */
     private long relationFiles(Path root) throws IOException {
         long count = 0;
         for (Path directory : contents(root)) {

@@ -21,11 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the old and the new data of an upgrade or a restore are. While neither stands in the data directory's place, the next start decides by the log, so that
- * it does not matter where an agent was lost: either all of the new data become the data directory, or the old ones as they were.
+ * Moves the old and the new data during an upgrade or a restore. If neither is at the data directory's path, the next
+ * start decides by the Raft log, so it does not matter at which point an agent crashed. Either the complete new data
+ * becomes the data directory, or the unchanged old data does.
  */
 public final class UpgradePlaces {
-    /** Not named after this class: the log prints the name, also during a restore. */
+    /** The logger is not named after this class, because the agent log prints the name during a restore too. */
     private static final Logger LOG = LoggerFactory.getLogger("io.quorate.agent.postgres.rejoin.DataReplacement");
 
     private static final String MAKING = "making ";
@@ -39,7 +40,9 @@ public final class UpgradePlaces {
     private final Staging staging;
     private final ServerFiles old;
     private final ServerFiles fresh;
-    /** Whether the new data are whole: the log may have been told of them then. */
+    /**
+     * The file that records whether the new data is complete, in which case it may already be recorded in the Raft log.
+     */
     private final Path progress;
 
     public UpgradePlaces(ServerContext on, Staging staging) {
@@ -50,7 +53,10 @@ public final class UpgradePlaces {
         this.progress = on.files().state().resolve(staging == Staging.UPGRADE ? "upgrade" : "restore.progress");
     }
 
-    /** Applies {@link #settle} to both pairs of directories. {@link #clear} ensures that only one of them holds the present data. */
+    /**
+     * Applies {@link #settle} to both pairs of directories. {@link #clear} ensures that only one of them holds the
+     * current data.
+     */
     public static void settleAll(ServerContext on, Optional<Long> clusters, boolean mayBeRecorded)
             throws IOException, OperationFailed, InterruptedException {
         for (Staging staging : Staging.values()) {
@@ -58,7 +64,7 @@ public final class UpgradePlaces {
         }
     }
 
-    /** Records that the Raft log will never be asked to accept the new data. */
+    /** Records that the new data will never be proposed to the Raft log. */
     public static void giveUpAll(ServerContext on) throws IOException {
         for (Staging staging : Staging.values()) {
             new UpgradePlaces(on, staging).giveUp();
@@ -76,22 +82,26 @@ public final class UpgradePlaces {
         }
     }
 
-    /** @param release empty when older data are used again */
+    /**
+     * Records that the preparation of the new data has begun.
+     *
+     * @param release the major version of the new data; empty for a rollback to retained data
+     */
     public void begin(Optional<Integer> release) throws IOException {
         on.writer().write(progress, MAKING + release.map(String::valueOf).orElse(BACK) + "\n");
     }
 
-    /** The old data leave their place. */
+    /** Moves the old data away from the data directory's path. */
     public void moveOld() throws IOException {
         on.writer().rename(on.files().data(), old.data());
     }
 
-    /** From now on the log may be told. */
+    /** Records that the new data is complete, so that it may be proposed to the Raft log. */
     public void made() throws IOException {
         on.writer().write(progress, read().replace(MAKING, MADE) + "\n");
     }
 
-    /** The log will never be told. */
+    /** Records that the new data will never be proposed to the Raft log. */
     void giveUp() throws IOException {
         if (Files.exists(progress)) {
             on.writer().write(progress, read().replace(MADE, MAKING) + "\n");
@@ -99,11 +109,13 @@ public final class UpgradePlaces {
     }
 
     /**
-     * Before each start: the cluster's data come into their place. What is left beside them keeps no server from starting.
+     * Moves the cluster's data to the data directory's path. Called before each start. Leftover directories never
+     * prevent the start.
      *
-     * @param clusters the system identifier that the log names. The new data have one of their own: only the log can have made it the cluster's
-     * @param mayBeRecorded this node still has the lease in which it may have told the log of the new data
-     * @throws OperationFailed when the log may yet decide for the new data: the lease has to end first
+     * @param clusters the system identifier in the Raft log. The new data has its own identifier, so only the Raft log
+     *     can have made it the cluster's
+     * @param mayBeRecorded true if this node still holds the lease under which it may have proposed the new data
+     * @throws OperationFailed if the Raft log may still accept the new data; the lease must end first
      */
     void settle(Optional<Long> clusters, boolean mayBeRecorded)
             throws IOException, OperationFailed, InterruptedException {
@@ -112,10 +124,9 @@ public final class UpgradePlaces {
         } else if (Files.exists(old.data())
                 && DataDirectoryLook.isEmpty(on.files().data())) {
             if (mayBeNamed(mayBeRecorded)) {
-                throw new OperationFailed("the log may still be told that this node's new data are the cluster's:"
-                        + " this node gives its lease back first");
+                throw new OperationFailed("the Raft log may still record this node's new data as the cluster's data;" + " this node must release its lease first");
             }
-            // They may have filled the volume, and the rest needs room.
+            // The new data may have filled the volume, and the remaining steps need disk space.
             tidy(this::discardNew);
             takeBack();
         }
@@ -127,7 +138,10 @@ public final class UpgradePlaces {
         }
     }
 
-    /** A backup has the identifier of the data that it is of, until its WAL is replayed. */
+    /**
+     * Returns true if a restore has not finished. A backup keeps the system identifier of its source until its WAL has
+     * been replayed.
+     */
     private boolean isRestoreUnfinished(Optional<Long> clusters) {
         return isOf(clusters, old) || Files.isRegularFile(fresh.data().resolve("recovery.signal"));
     }
@@ -142,27 +156,27 @@ public final class UpgradePlaces {
 
     private void useNew() throws IOException, InterruptedException {
         if (!DataDirectoryLook.isEmpty(on.files().data())) {
-            // Somebody has put the old ones back by hand.
+            // An operator has moved the old data back manually.
             on.writer().rename(on.files().data(), placeFor(on.files().data(), ""));
         }
         new StandingFence(fresh.data()).restore();
         on.incarnation().goOnIn(fresh);
         on.writer().rename(fresh.data(), on.files().data());
-        tell("the new data are the cluster's, and take their place");
+        tell("the Raft log records the new data as the cluster's; moved it to the data directory");
     }
 
     private void takeBack() throws IOException, InterruptedException {
         Path control = old.control();
         Path disabled = control.resolveSibling(CONTROL + ".old");
         if (Files.notExists(control) && Files.exists(disabled)) {
-            // pg_upgrade --link calls it so when it begins to share files. Only pg_upgrade itself has started the new
-            // server since, and has changed no table of a user's.
+            // pg_upgrade --link renames the control file when it begins to share files. Since then only pg_upgrade
+            // itself has started the new server, and it has changed no user table.
             on.writer().rename(disabled, control);
         }
         new StandingFence(old.data()).restore();
         on.incarnation().goOnIn(old);
         on.writer().rename(old.data(), on.files().data());
-        tell("the replacement of the data was not completed: the previous data are in use again");
+        tell("the data replacement was not completed; the previous data is in use again");
     }
 
     @FunctionalInterface
@@ -170,7 +184,7 @@ public final class UpgradePlaces {
         void run() throws IOException;
     }
 
-    /** Nothing fails for it: the next start tries it again. */
+    /** Runs a cleanup step. A failure is only logged, because the next start tries again. */
     private void tidy(Tidying step) {
         try {
             step.run();
@@ -180,7 +194,7 @@ public final class UpgradePlaces {
                     .addKeyValue("operation", staging.operation())
                     .setCause(e)
                     .log(
-                            "could not clean up beside {} after a replacement of the data",
+                            "could not clean up next to {} after a data replacement",
                             on.files().data());
         }
     }
@@ -189,7 +203,7 @@ public final class UpgradePlaces {
         boolean isRestore = staging == Staging.RESTORE && Files.exists(progress) && !read().endsWith(BACK);
         Path kept = placeFor(old.data(), isRestore ? BY_RESTORE : "");
         on.writer().rename(old.data(), kept);
-        tell("the previous data are retained in " + kept);
+        tell("the previous data is retained in " + kept);
         KeptAside.of(on).index().moved(kept, KeptAside.bytesBelow(kept));
         KeptReport.of(on).refresh();
         new RetainedData(on, kept).recordInventory();
@@ -202,7 +216,10 @@ public final class UpgradePlaces {
         return on.files().beside(".moved-" + DirectoryPlaces.timeOfDay() + cause + release);
     }
 
-    /** Nobody has ever used them, unless they were the cluster's before. */
+    /**
+     * Deletes the new data, which has never been used. Data from a rollback belonged to the cluster before, and is
+     * retained instead.
+     */
     public void discardNew() throws IOException {
         String made = Files.exists(progress) ? read() : "";
         if (Files.exists(fresh.data())) {
@@ -221,10 +238,13 @@ public final class UpgradePlaces {
         on.writer().delete(progress);
     }
 
-    /** Deletes the directories behind the links of the new data. A link may lead into a tablespace of the present or of retained data. */
+    /**
+     * Deletes the directories that the new data links to. A link may point into a tablespace of the current data or of
+     * retained data.
+     */
     private void removeElsewhere() throws IOException {
         RetainedDirectories retained = new RetainedDirectories(on.files());
-        // Without a version it is not known which directories in the location of a tablespace are theirs.
+        // Without a version, it is unknown which directories in a tablespace location belong to the new data.
         boolean hasVersion = DataDirectoryLook.majorVersion(fresh.data()).isPresent();
         for (Path directory : LinkedDirectories.of(fresh.data())) {
             if (hasVersion || directory.equals(LinkedDirectories.destination(fresh.wal()))) {
@@ -238,14 +258,14 @@ public final class UpgradePlaces {
         }
     }
 
-    /** Returns whether a restore has retained the directory. Earlier agents did not record that. */
+    /** Returns true if a restore has retained the directory. Earlier agent versions did not record that. */
     public static boolean isRetainedByRestore(Path kept) {
         return String.valueOf(kept.getFileName()).contains(BY_RESTORE + RELEASE);
     }
 
     /**
-     * The data of this database system that an upgrade or a restore here has kept, if they can still be used. What a clone has moved aside may lack the last
-     * writes.
+     * Returns the data of the given database system that an upgrade or a restore has retained on this node, if it is
+     * still usable. Data retained by a clone is excluded, because it may lack the last writes.
      */
     public static Optional<Path> kept(ServerContext on, long system) throws IOException {
         List<KeptAside.Moved> moved = KeptAside.of(on).movedDirectories();

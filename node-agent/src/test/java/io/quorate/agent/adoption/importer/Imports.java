@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Imports of texts that a test writes. */
+/** Helpers that import texts which a test provides. */
 final class Imports {
     private Imports() {}
 
@@ -28,7 +28,7 @@ final class Imports {
 
     static List<String> problems(String text) {
         try {
-            throw new AssertionError("was taken: " + of(text));
+            throw new AssertionError("expected the import to fail, but got " + of(text));
         } catch (ConfigException e) {
             return e.problems();
         }

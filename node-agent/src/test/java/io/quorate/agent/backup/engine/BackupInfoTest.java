@@ -11,7 +11,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class BackupInfoTest {
-    /** Of pgBackRest 2.45, without what is not read. */
+    /** Output of pgBackRest 2.45, without the fields that are not read. */
     private static final String TWO_SYSTEMS = """
             [{"archive":[{"database":{"id":1},"id":"15-1","max":"000000030000000000000007","min":"000000030000000000000005"},
              {"database":{"id":2},"id":"15-2","max":"000000070000000000000012","min":"00000004000000000000000D"}],
@@ -45,7 +45,7 @@ class BackupInfoTest {
         assertThat(info.lastSegment()).contains("000000070000000000000012");
     }
 
-    /** The way back from a restore: the same system is in the stanza twice. */
+    /** After a restore is undone, the stanza contains the same system identifier twice. */
     @Test
     void backups_of_before_are_former_ones_also_of_the_same_system() throws IOException {
         BackupInfo info = BackupInfo.parse(TWO_SYSTEMS.replace(

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With real data: BackupIT of module deploy. */
+/** Tests changing the system identifier in synthetic control files. BackupIT in the deploy module covers real data. */
 class NewIdentityTest {
     private static final int SIZE = 8192;
 
@@ -31,7 +31,7 @@ class NewIdentityTest {
         return (int) sum.getValue();
     }
 
-    /** Releases differ in what follows the first fields. */
+    /** PostgreSQL versions differ in the fields that follow the first ones, so several lengths are tested. */
     @ParameterizedTest
     @ValueSource(ints = {200, 288, 296, 304})
     void only_system_timelines_and_checksum_change(int length) throws OperationFailed {

@@ -67,7 +67,7 @@ class RecoveryEndTest {
                 .hasMessageContaining("did not reach");
     }
 
-    /** Earlier versions have archived such history files. */
+    /** Earlier Quorate versions archived such history files. */
     @Test
     void timelines_that_a_recovery_never_reached_are_no_ancestors() {
         Lineage lineage = new Lineage(new Timeline(5), List.of(at(1, 100), at(2, 500), at(3, 700), at(4, 300)));

@@ -15,7 +15,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RetentionTest {
     private static final Instant NOW = Instant.parse("2026-12-20T12:00:00Z");
 
-    /** One full backup a day until yesterday: S is sound and D is damaged. */
+    /**
+     * There is one full backup per day until yesterday. In the state strings, S is an undamaged backup and D is a
+     * damaged one.
+     */
     @ParameterizedTest
     @CsvSource({
         "SSS, 2, false, 2",

@@ -114,7 +114,7 @@ class BackupPlanTest {
         assertThat(usual.kept(true)).contains(2);
         assertThat(usual.kept(false)).isEmpty();
         assertThat(plan().kept(true))
-                .as("its own file says where, and how many")
+                .as("the pgBackRest configuration file defines the repository and the retention")
                 .isEmpty();
         assertThat(BackupPlan.of(Map.of("backup.stanza", "shop", "backup.keep", "5"))
                         .orElseThrow()

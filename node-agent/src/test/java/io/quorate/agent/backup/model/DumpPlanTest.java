@@ -22,7 +22,7 @@ class DumpPlanTest {
                 .orElseThrow();
     }
 
-    /** Each night from the first of January, 2026, a Thursday. */
+    /** Returns one dump time per night, starting on Thursday, 1 January 2026. */
     private static List<LocalDateTime> nights(int count) {
         List<LocalDateTime> all = new ArrayList<>();
         for (int i = 0; i < count; i++) {

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Restores the backups of one server on a new host, to every kind of target. A plain server stands for the cluster that is created there. */
+/**
+ * Restores the backups of one server on a new host, to every kind of target. A plain server represents the cluster that
+ * is created there.
+ */
 class FreshRestoreIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ROWS = "SELECT string_agg(id::text, ' ' ORDER BY id) FROM public.t";
@@ -96,13 +99,13 @@ class FreshRestoreIT {
         assertThat(run.isSuccess()).as(run.summary()).isTrue();
     }
 
-    /** Returns the label. */
+    /** Takes a backup and returns its label. */
     private String backUp(String type) throws IOException, InterruptedException {
         pgBackRest("backup", "--type=" + type, "--start-fast", "--exclude=recovery.signal", "--exclude=standby.signal");
         return Files.readSymbolicLink(repository.resolve("backup/test/latest")).toString();
     }
 
-    /** Returns a time after the commit. */
+    /** Inserts a row and returns a time after its commit. */
     private String insert(int id) {
         origin.execute("INSERT INTO public.t VALUES (" + id + ")");
         return Instant.now().toString();
@@ -112,7 +115,7 @@ class FreshRestoreIT {
         return origin.query(query).get(0);
     }
 
-    /** Returns the segment, when the archive has it. */
+    /** Switches to a new WAL segment, and returns the name of the previous one once it is archived. */
     private String archive() {
         String segment = value("SELECT pg_walfile_name(pg_switch_wal())");
         awaitArchived(origin, segment);
@@ -161,7 +164,7 @@ class FreshRestoreIT {
         return host.failed(restore(point));
     }
 
-    /** Returns the report of the restore. */
+    /** Asserts that the restore yields the given rows, and returns its report. */
     private String assertRestores(RestorePoint point, String rows) throws IOException, InterruptedException {
         String report = String.join("\n", host.done(restore(point)));
         start("");
@@ -291,7 +294,7 @@ class FreshRestoreIT {
                 .noneMatch(line -> line.startsWith("3\t"));
     }
 
-    /** Returns the ID of the transaction. */
+    /** Runs the statements in a transaction and returns its ID. */
     private String inTransaction(String statements, String end) throws Exception {
         try (ServerSession session = origin.openSession()) {
             session.execute("BEGIN; " + statements);

@@ -14,8 +14,9 @@ import org.assertj.core.api.AbstractBooleanAssert;
 import org.junit.jupiter.api.Test;
 
 /**
- * "Who could be the next primary?" has one answer, whoever asks. Each claim is tried on thousands of random clusters, against what the
- * coordinator and the log do when it comes to it ({@link EndOfPrimacy}). The number in a failure makes the same cluster again.
+ * Checks that all components agree on which node could become the next primary. Each property is tested on thousands of
+ * random clusters, against what the coordinator and the state machine actually do ({@link EndOfPrimacy}). The seed in a
+ * failure message reproduces the cluster.
  */
 final class CandidacyAgreementTest {
     private static final int CLUSTERS = 3000;
@@ -34,7 +35,7 @@ final class CandidacyAgreementTest {
 
     private static AbstractBooleanAssert<?> assertThatIn(long seed, boolean isSo, Object found, EndOfPrimacy end) {
         return assertThat(isSo)
-                .as(() -> "cluster " + seed + ": found " + found + "; in the end " + end.told() + "; " + view(seed));
+                .as(() -> "cluster " + seed + ": predicted " + found + "; actual outcome " + end.told() + "; " + view(seed));
     }
 
     private static void assertExplained(long seed, ClusterView view, EndOfPrimacy end) {

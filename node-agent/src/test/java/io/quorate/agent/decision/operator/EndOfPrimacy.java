@@ -45,9 +45,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What becomes of a {@link RandomCluster} when its primary is lost in that very state, or hands over: the real log and the real rules of
- * the coordinator, and nodes that promise what they hold. What was on its way to a standby that streams and is close arrives; nothing else
- * does.
+ * Simulates what happens to a {@link RandomCluster} when its primary fails or hands over in that exact state. It uses
+ * the real state machine and coordinator rules, with nodes that promise the WAL they have. WAL in transit arrives only
+ * at standbys that are streaming with little lag.
  */
 final class EndOfPrimacy {
     private static final Duration LONG = Duration.ofMinutes(1);
@@ -65,7 +65,7 @@ final class EndOfPrimacy {
         this.state = cluster.state();
     }
 
-    /** The primary renews once more, and is never heard again. */
+    /** Simulates a failure of the primary, which renews the lease once more and then stops responding. */
     EndOfPrimacy byLoss() {
         ClusterView now = cluster.view();
         Optional<WalPosition> end = now.primary().flatMap(now::positionOf);
@@ -79,7 +79,10 @@ final class EndOfPrimacy {
         return this;
     }
 
-    /** Its server has died, and its own rules give the lease back if a standby can take over. False: it starts the server again. */
+    /**
+     * Simulates a crash of the primary's server. Returns true if its rules release the lease because a standby can take
+     * over, and false if they restart the server.
+     */
     boolean isGivenBack() {
         ClusterView now = cluster.view();
         Map<NodeId, SeenStatus> others = new HashMap<>(now.statuses());
@@ -104,25 +107,28 @@ final class EndOfPrimacy {
         return true;
     }
 
-    /** What the primary had sent, or not, is lost with it. */
+    /** Makes all WAL that the standbys have not yet received get lost with the primary. */
     EndOfPrimacy whereNothingMoreArrives() {
         doesTheRestArrive = false;
         return this;
     }
 
-    /** Servers that are down now are started before the choice. */
+    /** Makes the servers that are down start before the election. */
     EndOfPrimacy afterAllServersCameUp() {
         doServersComeUp = true;
         return this;
     }
 
-    /** False when the log refuses it. */
+    /** Starts a switchover or failover, and returns false if the state machine rejects it. */
     boolean isBegun(Switchover.Kind kind, NodeId to) {
         Optional<NodeId> holder = state.lease().map(Lease::holder);
         return apply(new BeginSwitchover(state.lastSwitchoverId() + 1, kind, holder, to, "anna"));
     }
 
-    /** The primary stops in order, the target has received all, and the lease is released to it. */
+    /**
+     * Simulates a switchover: the primary shuts down cleanly, the target receives all WAL, and the lease is released to
+     * the target.
+     */
     EndOfPrimacy byHandOver(NodeId to) {
         WalPosition end = new WalPosition(RandomCluster.TIMELINE, new Lsn(RandomCluster.END + SHUTDOWN_RECORD));
         release(Optional.of(end), Optional.of(to));
@@ -158,7 +164,7 @@ final class EndOfPrimacy {
         });
     }
 
-    /** Where its WAL ends when it promises. */
+    /** Returns the end of the node's WAL at the time of its promise. */
     private Optional<WalPosition> end(ClusterView last, NodeStatus said) {
         if (doesTheRestArrive && isClose(last, said)) {
             return Optional.of(new WalPosition(RandomCluster.TIMELINE, new Lsn(RandomCluster.END)));
@@ -169,7 +175,10 @@ final class EndOfPrimacy {
                         : Optional.empty());
     }
 
-    /** A node keeps to itself what it has on a timeline that was opened by hand, unless an operator named it. */
+    /**
+     * Returns false for WAL on a timeline from a manual promotion, which a node does not report unless an operator has
+     * chosen it.
+     */
     private boolean counts(NodeId node, WalPosition end) {
         boolean isNamed = state.switchover()
                 .filter(asked -> asked.kind() == Switchover.Kind.FAILOVER)
@@ -197,7 +206,10 @@ final class EndOfPrimacy {
         return cluster.view(state);
     }
 
-    /** To whom the coordinator grants the lease, once it waits for nothing more; the log has to agree. */
+    /**
+     * Returns the node to which the coordinator grants the lease after all its waits have expired, and asserts that the
+     * state machine accepts the grant.
+     */
     Optional<NodeId> granted() {
         ClusterAction action = ClusterRules.decide(new CoordinatorView(
                         new NodeId("node-z"),
@@ -218,7 +230,7 @@ final class EndOfPrimacy {
         return Optional.empty();
     }
 
-    /** Why it did not go on. */
+    /** Returns the rejections and wait reasons that explain why no lease was granted. */
     String told() {
         return told;
     }

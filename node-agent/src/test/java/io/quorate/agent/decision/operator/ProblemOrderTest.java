@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What somebody who is woken up reads first, and whether it says what to do. */
+/** Tests which problem an on-call operator sees first, and that it comes with a remedy. */
 final class ProblemOrderTest {
     private static final String CAUSE = "starting failed: PostgreSQL says: invalid value for parameter \"port\": \"x\"";
 

@@ -32,8 +32,8 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * A cluster as it may be met at any moment, well or not: node-a holds the lease of epoch 7 and is primary on timeline 5, or is about to be.
- * Each part is drawn by itself, the healthy case most often.
+ * A random cluster state, healthy or not, in which node-a holds the lease of epoch 7 and is, or is about to become, the
+ * primary on timeline 5. Each part is drawn independently, and the healthy case is the most likely.
  */
 final class RandomCluster {
     static final NodeId HOLDER = new NodeId("node-a");
@@ -67,7 +67,7 @@ final class RandomCluster {
         return state;
     }
 
-    /** What the nodes say; a test may change it afterwards. */
+    /** Returns the statuses of the nodes, which a test may modify. */
     Map<NodeId, StatusBuilder> reports() {
         return reports;
     }
@@ -76,7 +76,7 @@ final class RandomCluster {
         return view(state);
     }
 
-    /** The same nodes, with another state of the log. */
+    /** Returns a view of the same nodes with a different cluster state. */
     ClusterView view(ClusterState applied) {
         Map<NodeId, SeenStatus> statuses = new TreeMap<>();
         reports.forEach((node, said) ->
@@ -164,7 +164,7 @@ final class RandomCluster {
                         NodeState.FENCED))
                 .position(TIMELINE.number(), position());
         if (oneIn(12)) {
-            // It left the line before this epoch, or somebody has promoted it by hand.
+            // The standby diverged before this epoch, or was promoted manually.
             status.state(NodeState.FENCED).position(one(PARENT, BY_HAND).number(), FORK + dice.nextInt(1 << 20));
         }
         if (oneIn(12)) {
@@ -176,7 +176,9 @@ final class RandomCluster {
         return oneIn(20) ? status.replayPaused() : status;
     }
 
-    /** At the end, a moment behind it, more than a segment, or more than anybody would give up. */
+    /**
+     * Returns a position that is caught up, slightly behind, more than a segment behind, or beyond any acceptable lag.
+     */
     private long position() {
         return END - one(0L, 0L, 0L, 4711L, 2L << 20, 20L << 20, 1L << 30);
     }
@@ -237,7 +239,9 @@ final class RandomCluster {
                 false);
     }
 
-    /** Of this epoch, or still of the last one; or none was ever established. */
+    /**
+     * Returns the synchronous replication record of this or the previous epoch, or empty if none was ever established.
+     */
     private Optional<SyncReplication> sync(boolean isPromoted) {
         if (oneIn(20)) {
             return Optional.empty();

@@ -31,8 +31,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Views for tests. Healthy unless said otherwise: node-a is primary of epoch 7 on timeline 5; node-b and node-c stream from it and
- * lack nothing.
+ * Builds cluster views for tests. By default the cluster is healthy: node-a is the primary of epoch 7 on timeline 5,
+ * and node-b and node-c stream from it without lag.
  */
 public final class TestCluster {
     public static final NodeId A = new NodeId("node-a");
@@ -69,14 +69,14 @@ public final class TestCluster {
                 .says(StatusBuilder.standby("node-c", "node-a"));
     }
 
-    /** One of them acknowledges each write of node-a. */
+    /** Returns a record in which one of the given standbys must acknowledge each write of node-a. */
     public static SyncReplication established(NodeId... standbys) {
         Map<NodeId, Incarnation> lives = new TreeMap<>();
         Stream.of(standbys).forEach(node -> lives.put(node, StatusBuilder.LIFE));
         return SyncReplication.established(EPOCH, A, StatusBuilder.LIFE, lives, 1);
     }
 
-    /** No write waits for a standby, and a failover gives up one segment at most. */
+    /** Switches to asynchronous replication, in which a failover loses at most one segment. */
     public TestCluster async() {
         settings = ClusterStates.ASYNC;
         return sync(established());
@@ -176,7 +176,7 @@ public final class TestCluster {
         return this;
     }
 
-    /** The nodes have data, and nobody was ever granted the lease. */
+    /** Makes this a cluster whose nodes have data but in which the lease was never granted. */
     public TestCluster neverPrimary() {
         history.clear();
         lease = Optional.empty();
@@ -243,7 +243,7 @@ public final class TestCluster {
         return new ClusterView(state(), statuses, REACHABLE_WITHIN);
     }
 
-    /** The coordinator node-c, confirmed by a majority. */
+    /** Returns the coordinator node-c as the source, confirmed by a majority. */
     public static AnswerSource coordinator() {
         return new AnswerSource(C, Optional.of(C), 3, true, true, Optional.empty());
     }

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Plans with one mistake each, around the real one: what the tests of the plan have to find. */
+/** Variants of the real plan with one bug each, which the tests of the plan must detect. */
 final class MistakenPlans {
     private MistakenPlans() {}
 
@@ -34,7 +34,7 @@ final class MistakenPlans {
         return SyncPlan.next(view);
     }
 
-    /** Takes what is written for what is in force. */
+    /** Assumes that the written set is in effect. */
     static SyncStep trustsWhatIsWritten(SyncView view) {
         return SyncPlan.next(new SyncView(
                 view.epoch(),
@@ -49,7 +49,7 @@ final class MistakenPlans {
                 view.acknowledgements()));
     }
 
-    /** Takes everybody's confirmation for granted. */
+    /** Assumes that every standby has confirmed. */
     static SyncStep asksNobodyToConfirm(SyncView view) {
         return SyncPlan.next(new SyncView(
                 view.epoch(),
@@ -64,14 +64,14 @@ final class MistakenPlans {
                 view.acknowledgements()));
     }
 
-    /** Waits for nobody, and only then has it recorded. */
+    /** Stops waiting for standbys before that is recorded. */
     static SyncStep stopsWaitingFirst(SyncView view) {
         SyncStep step = SyncPlan.next(view);
         boolean goesAlone = step.equals(SyncStep.Record.ALONE);
         return goesAlone && !view.configured().waitsForNobody() ? new SyncStep.Apply(SyncSet.NOBODY) : step;
     }
 
-    /** Applies whatever obeys the law with the record by itself, however it mixes with what was before. */
+    /** Applies any set that satisfies the invariant with the record, ignoring how it mixes with the previous set. */
     static SyncStep looksAtTheTargetOnly(SyncView view) {
         SyncStep step = SyncPlan.next(view);
         if (step instanceof SyncStep.Record wide

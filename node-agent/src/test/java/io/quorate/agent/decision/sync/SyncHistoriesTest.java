@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Acknowledged writes over random histories of a cluster in memory. {@code -Dsync.seeds=N} for more of them. */
+/**
+ * Checks acknowledged writes over random histories of an in-memory cluster. Use {@code -Dsync.seeds=N} to run more
+ * histories.
+ */
 class SyncHistoriesTest {
     private static final Logger LOG = LoggerFactory.getLogger(SyncHistoriesTest.class);
     private static final int SEEDS = Integer.getInteger("sync.seeds", 200);
@@ -47,7 +50,7 @@ class SyncHistoriesTest {
                 .addKeyValue("epochs", epochs)
                 .addKeyValue("healed", healed)
                 .log("histories without a loss");
-        // How many lose too much to be healed depends on where the seeds begin.
+        // How many histories lose too much to be healed depends on the first seed.
         assertThat(healed).isGreaterThan(SEEDS * 3 / 4);
         assertThat(acknowledged).isGreaterThan(10L * SEEDS);
         assertThat(epochs).isGreaterThan((long) SEEDS);
@@ -162,11 +165,11 @@ class SyncHistoriesTest {
                 LOG.atInfo()
                         .addKeyValue("seed", seed)
                         .addKeyValue("fault", history.faults.get(0))
-                        .log("convicted");
+                        .log("detected");
                 return;
             }
         }
-        assertThat(false).as("convicted within %d seeds", SEEDS_FOR_A_MISTAKE).isTrue();
+        assertThat(false).as("detected within %d seeds", SEEDS_FOR_A_MISTAKE).isTrue();
     }
 
     private static Promise replayed(Promise promise, SyncHistory history) {

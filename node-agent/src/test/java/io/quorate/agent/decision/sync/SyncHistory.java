@@ -31,14 +31,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A cluster in memory: the real plan and the real state machine, servers that acknowledge as PostgreSQL does, and a seed that decides
- * what happens next. Leases run out whenever the seed says so, and who has lost one goes on: nothing here rests on time.
+ * An in-memory cluster with the real plan and the real state machine, servers that acknowledge commits as PostgreSQL
+ * does, and a seed that determines the next event. Leases expire at random, and a node that has lost its lease keeps
+ * running, so nothing here relies on time.
  *
- * <p>Invariant: what was acknowledged, or seen by clients that were admitted, is in the WAL of every primary of a later established
- * epoch; at its establishment, and when it is acknowledged after that.
+ * <p>The invariant is that every write that was acknowledged, or was visible to admitted clients, is in the WAL of the
+ * primary of every later established epoch. It is checked when an epoch is established, and when a write is
+ * acknowledged after that.
  */
 final class SyncHistory {
-    /** A command on its way; may be applied late, or when nobody remembers it. */
+    /** A command in flight. It may be applied late, even after its sender has forgotten it. */
     record Envelope(ClusterCommand command, long number) {}
 
     private record HeldPromise(long epoch, Promise promise) {}
@@ -54,7 +56,10 @@ final class SyncHistory {
     final List<SyncHistoryNode> nodes = new ArrayList<>();
     ClusterState state = ClusterState.EMPTY;
 
-    /** How many disturbances are passed over for each that happens: storms find other mistakes than long quiet runs. */
+    /**
+     * The possible rates of disturbances, as one in this many. Frequent disturbances find different bugs than long
+     * quiet runs.
+     */
     private static final List<Integer> CALM = List.of(1, 3, 8, 20);
 
     private final Random random;
@@ -95,7 +100,10 @@ final class SyncHistory {
         }
     }
 
-    /** As long as enough directories are left; after that only an operator can decide. */
+    /**
+     * Returns true while enough data directories are left for an election. Otherwise only an operator can choose a
+     * primary.
+     */
     boolean isElectable() {
         if (state.lease().isPresent()) {
             return true;
@@ -107,7 +115,10 @@ final class SyncHistory {
                 .orElseGet(() -> there.containsKey(state.vacancy().orElseThrow().lastHolder()));
     }
 
-    /** Nothing disturbs any more; empty when all came back: an admitted primary that waits for all others, as the settings say. */
+    /**
+     * Runs without disturbances until the cluster has recovered, which means that a primary admits clients and waits
+     * for all other nodes as configured. Returns empty on success, and otherwise a description of the state.
+     */
     Optional<String> heal(int events) {
         isQuiet = true;
         nodes.forEach(node -> {
@@ -120,7 +131,7 @@ final class SyncHistory {
         return unhealed();
     }
 
-    /** A primary of the past stops when it hears of the present; a lease whose holder cannot be promoted runs out. */
+    /** Stops a former primary that learns of the current one, and expires a lease whose holder cannot be promoted. */
     private void stepDown(SyncHistoryNode node) {
         node.isSilent = false;
         Optional<Lease> held = state.lease().filter(lease -> lease.holder().equals(node.id));
@@ -220,10 +231,10 @@ final class SyncHistory {
         }
     }
 
-    /** The proposal's time is up; whether it will be applied, nobody knows: the same one is proposed again. */
+    /** Times out the outstanding proposal. Its outcome is unknown, so the same command is proposed again. */
     void loseOutcome(SyncHistoryServer server) {
         server.outstanding.ifPresent(envelope -> {
-            tell(server.node.id + " does not know what became of " + envelope.command());
+            tell(server.node.id + " does not know the outcome of " + envelope.command());
             server.outstanding = Optional.empty();
             server.unsettled = rules.settles() ? Optional.of(envelope.command()) : Optional.empty();
         });
@@ -260,7 +271,7 @@ final class SyncHistory {
         }
     }
 
-    /** The agent of a lease holder takes its next step. */
+    /** Lets the agent of a lease holder take its next step. */
     void drive(SyncHistoryNode node) {
         Optional<Lease> held = state.lease().filter(lease -> lease.holder().equals(node.id));
         if (held.isEmpty() || !node.hasData) {
@@ -330,7 +341,7 @@ final class SyncHistory {
             server.node.wal.forEach(entry -> acknowledge(server.node, entry, server.epoch));
         }
         if (view.wish().isEmpty() && random.nextInt(20) > 0) {
-            return; // Patience: else it would be alone nearly always.
+            return; // Usually wait for standbys, because otherwise the primary would almost always be alone.
         }
         SyncStep step = rules.plan().apply(view);
         if (step instanceof SyncStep.Apply apply) {
@@ -359,8 +370,8 @@ final class SyncHistory {
     }
 
     /**
-     * Nothing else is done while an older command may be applied: it is proposed again; an agent that does not know which one it was
-     * has the record as it is recorded once more, which gives it a new revision.
+     * Resolves an older command that may still be applied, by proposing it again before doing anything else. An agent
+     * that does not know the command rewrites the current record, which gives it a new revision.
      */
     private void settle(SyncHistoryServer server) {
         Optional<ClusterCommand> again =
@@ -452,13 +463,13 @@ final class SyncHistory {
 
     void expire() {
         state.lease().ifPresent(lease -> {
-            tell("the lease of epoch " + lease.epoch() + " runs out");
+            tell("the lease of epoch " + lease.epoch() + " expires");
             node(lease.holder()).isSilent = random.nextInt(3) > 0;
             apply(new ClusterCommand.ExpireLease(lease.epoch(), lease.renewals()));
         });
     }
 
-    /** Stops receiving and being primary, durably; the report may be read at any time after. */
+    /** Makes the node durably stop receiving WAL and acting as a primary. Its promise may be read at any later time. */
     void promise(SyncHistoryNode node) {
         long next = state.lastEpoch().number() + 1;
         node.isSilent &= random.nextInt(12) > 0;
@@ -482,7 +493,8 @@ final class SyncHistory {
         for (HeldPromise held : promises) {
             boolean isFresh = held.epoch() == next || (rules.takesStalePromises() && held.epoch() == next - 1);
             if (isFresh && random.nextInt(4) > 0) {
-                // Whoever takes an old one for a new one says so in the evidence, too.
+                // An agent that mistakes an old promise for a new one also labels it with the new epoch in the
+                // evidence.
                 Promise promise = held.promise();
                 chosen.put(
                         promise.node(),
@@ -503,14 +515,14 @@ final class SyncHistory {
         }
     }
 
-    /** Its epoch is known: the first timeline, a reported one, or the last reserved. */
+    /** Randomly adds the node to the desired standbys or removes it. */
     void changeMask(NodeId node) {
         if (mask.contains(node) && random.nextInt(2) == 0) {
             mask.remove(node);
         } else {
             mask.add(node);
         }
-        tell("wished are " + mask);
+        tell("desired standbys: " + mask);
     }
 
     void changeSettings() {
@@ -546,15 +558,18 @@ final class SyncHistory {
         node.hasData = false;
     }
 
-    /** A clone or a rewind: by the agent once the node counts for nothing; by an operator, from an old copy, at any time. */
+    /**
+     * Replaces the node's data directory. The agent clones or rewinds once the node is not a synchronous standby, and
+     * an operator may restore an old copy at any time.
+     */
     void replaceDirectory(SyncHistoryNode node) {
         Optional<SyncHistoryServer> source = primary();
         if (source.isEmpty() || source.get().node == node || !source.get().isRunning() || node.server.isPresent()) {
             return;
         }
         SyncHistoryServer server = source.get();
-        // Under STRICT a recorded member that has diverged from an epoch that cannot be established without it would
-        // never come back.
+        // Under STRICT, a recorded member that has diverged could otherwise never come back if the epoch cannot be
+        // established without it.
         boolean isNeeded = state.established().isEmpty() && state.settings().durability() == Durability.STRICT;
         boolean counts = server.configured.standbys().contains(node.id)
                 || state.sync()

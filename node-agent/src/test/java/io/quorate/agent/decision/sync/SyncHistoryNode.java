@@ -11,20 +11,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A node of the model: its WAL, the life of its directory, what it has promised, whom it receives from. */
+/** A node of the model, with its WAL, the incarnation of its data directory, its promise and its upstream. */
 final class SyncHistoryNode {
-    /** A record of WAL. */
+    /** A WAL record. */
     record Entry(long timeline, long number) {}
 
     final NodeId id;
     final List<Entry> wal = new ArrayList<>();
     Incarnation incarnation;
     boolean hasData = true;
-    /** Its agent is frozen or out of reach: no promise can be had of it, whatever its server does. */
+    /** Whether its agent is frozen or unreachable, so that it gives no promise, whatever its server does. */
     boolean isSilent;
-    /** Receives from no epoch before this one; survives everything. */
+    /** The node receives no WAL from epochs before this one. The value survives all failures. */
     long promised;
-    /** The life in which it promised: only this one may be promoted. */
+    /** The incarnation in which the node gave its promise. Only this incarnation may be promoted. */
     Optional<Incarnation> promisedAs = Optional.empty();
 
     Optional<SyncHistoryServer> upstream = Optional.empty();
@@ -58,7 +58,7 @@ final class SyncHistoryNode {
         upstream = Optional.empty();
     }
 
-    /** Whoever received from it is cut off. */
+    /** Stops the node's server, which disconnects its standbys. */
     void stop(List<SyncHistoryNode> all) {
         if (server.isPresent()) {
             all.stream().filter(node -> node.upstream.equals(server)).forEach(SyncHistoryNode::cut);

@@ -6,13 +6,14 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * What the model's agents do; {@link #RIGHT}, or with one mistake.
+ * The behaviour of the model's agents: either {@link #RIGHT}, or a variant with one bug.
  *
- * @param promise what is reported for a promise
- * @param settles nothing is done while an older command may still be applied; a new agent makes sure that none can
- * @param takesStalePromises one given for an earlier vacancy is as good
- * @param replacesCountedDirectories nodes are cloned whenever it suits, before they have left
- * @param storm what happens more often than usual, where a mistake shows only then
+ * @param promise transforms a promise before it is reported
+ * @param settles whether an agent does nothing while an older command may still be applied, and a new agent ensures
+ *     that none can
+ * @param takesStalePromises whether a promise for an earlier election is accepted
+ * @param replacesCountedDirectories whether nodes are cloned at any time, even while they are synchronous standbys
+ * @param storm an event that happens more often than usual, for bugs that show only then
  */
 record SyncHistoryRules(
         Function<SyncView, SyncStep> plan,

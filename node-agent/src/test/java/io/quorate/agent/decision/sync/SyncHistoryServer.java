@@ -16,9 +16,12 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** A PostgreSQL that is primary, or becomes it, in the model: it acknowledges by what its processes have read, nothing else. */
+/**
+ * A modelled PostgreSQL server that is or is becoming the primary. It acknowledges commits only according to the
+ * configuration that each of its processes has read.
+ */
 final class SyncHistoryServer {
-    /** How far its promotion is. */
+    /** The progress of the promotion. */
     enum Phase {
         GRANTED,
         RENEWED,
@@ -27,7 +30,7 @@ final class SyncHistoryServer {
         REPORTED
     }
 
-    /** A write whose session waits. */
+    /** A write whose session is waiting for its acknowledgement. */
     private record Waiting(int position, SyncHistoryNode.Entry entry) {}
 
     final SyncHistoryNode node;
@@ -42,9 +45,9 @@ final class SyncHistoryServer {
     boolean isProven = true;
     boolean isApplying;
     boolean isAdmitted;
-    /** A command of which this agent does not know whether it will be applied. */
+    /** A command whose outcome this agent does not know. */
     Optional<ClusterCommand> unsettled = Optional.empty();
-    /** An earlier agent may have left one. */
+    /** Whether a previous agent may have left a command in flight. */
     boolean mayBeOvertaken;
 
     Optional<SyncHistory.Envelope> outstanding = Optional.empty();
@@ -58,7 +61,12 @@ final class SyncHistoryServer {
     private int inForceSince;
     private final Map<NodeId, Incarnation> livesThen = new TreeMap<>();
 
-    /** @param settles it may be a restart in place: what was proposed for the server before it may still be applied */
+    /**
+     * Creates the server.
+     *
+     * @param settles whether to assume a restart in place, after which a command for the previous server may still be
+     *     applied
+     */
     SyncHistoryServer(
             SyncHistoryNode node,
             long epoch,
@@ -77,7 +85,7 @@ final class SyncHistoryServer {
         return phase.compareTo(Phase.PROMOTED) >= 0;
     }
 
-    /** What it recovered has to be confirmed, with the record that ends recovery. */
+    /** Completes the promotion. The recovered WAL, including the end-of-recovery record, must then be confirmed. */
     void promoted() {
         parentTimeline = node.timeline();
         forkedAt = node.wal.size();
@@ -109,7 +117,10 @@ final class SyncHistoryServer {
         }
     }
 
-    /** A standby's word that it has flushed so much; whether that releases anybody is its own walsender's judgement. */
+    /**
+     * Handles a standby's report of its flush position. Its own WAL sender decides whether that releases any waiting
+     * commits.
+     */
     void flushed(NodeId standby, int position) {
         flushed.put(standby, position);
         SyncSet own = walsenders.get(standby);
@@ -144,7 +155,7 @@ final class SyncHistoryServer {
         isApplying = true;
     }
 
-    /** One more process has read the file; the last step is the proof. */
+    /** Lets one more process read the configuration file. The last step is the verification. */
     void continueApply(Random random, Map<NodeId, Incarnation> lives) {
         if (!isApplying) {
             return;
@@ -176,14 +187,16 @@ final class SyncHistoryServer {
         }
     }
 
-    /** In force, and nobody who is listed has another directory since. */
+    /** Returns true if the set is in effect and no listed standby has changed its data directory since. */
     boolean isProvenFor(Map<NodeId, Incarnation> lives) {
         return isProven
                 && configured.standbys().stream()
                         .allMatch(standby -> Objects.equals(livesThen.get(standby), lives.get(standby)));
     }
 
-    /** The agent is another one: it knows what is written, and of no proof and no command under way. */
+    /**
+     * Simulates an agent restart. The new agent knows the written set, but no verification and no command in flight.
+     */
     void agentRestarted(boolean applyGoesOn, boolean settles) {
         isProven = false;
         isApplying &= applyGoesOn;
@@ -206,7 +219,7 @@ final class SyncHistoryServer {
                 node.id, view.epoch(), incarnation, establish.standbys(), establish.acknowledgements());
     }
 
-    /** The record as it is, in a new revision. */
+    /** Returns a command that rewrites the current record with a new revision. */
     ClusterCommand sameAgain(SyncReplication record) {
         return new ClusterCommand.RecordSync(
                 node.id, record.epoch(), record.members(), record.promises(), configured, record.revision());

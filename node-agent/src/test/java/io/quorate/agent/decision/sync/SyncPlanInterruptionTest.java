@@ -24,8 +24,9 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every world that the plan can reach from its starts, when it is interrupted after and in the middle of every step and the wish is
- * another one each time. In every one the law holds, and from every one every wish is reached.
+ * Explores every state that the plan can reach from its start states, when it is interrupted during and after every
+ * step and the desired set changes each time. The safety invariant must hold in every state, and every desired set must
+ * be reachable from every state.
  */
 class SyncPlanInterruptionTest {
     private static final Incarnation FIRST = new Incarnation("0000000000000001");
@@ -78,7 +79,10 @@ class SyncPlanInterruptionTest {
         return exploration.faults;
     }
 
-    /** Just promoted, over an older record or none; settled on every set and count; alone. */
+    /**
+     * Returns the start states: just promoted, with or without an older record; settled on every set and count; and
+     * without standbys.
+     */
     private static List<SyncWorld> starts(int standbys, int acknowledgements) {
         List<SyncWorld> starts = new ArrayList<>();
         starts.add(SyncWorld.promoted(Optional.empty()));
@@ -99,7 +103,10 @@ class SyncPlanInterruptionTest {
         return starts;
     }
 
-    /** Each standby is out or in; with {@code lives} also in with another directory, or asking to leave. */
+    /**
+     * Returns all desired configurations. Each standby is either absent or present. With {@code withIncarnations}, it
+     * can also be present with a new data directory, or be asking to leave.
+     */
     private static List<Wish> wishes(int standbys, boolean lives, int acknowledgements) {
         List<Wish> wishes = new ArrayList<>();
         int kinds = lives ? 4 : 2;
@@ -127,7 +134,7 @@ class SyncPlanInterruptionTest {
         return new NodeId(String.valueOf((char) ('a' + index)));
     }
 
-    /** Breadth first over worlds; every wish in every world. */
+    /** A breadth-first search over all states, which tries every desired configuration in every state. */
     private static final class Exploration {
         private static final int ENOUGH_FAULTS = 3;
 
@@ -161,8 +168,7 @@ class SyncPlanInterruptionTest {
 
         private void visit(SyncWorld reached, SyncWorld from, Wish wish, Deque<SyncWorld> open) {
             if (!reached.isLawful()) {
-                faults.add("the law is broken in %s%nreached by %s%nfrom %s%nwith %s%n%s"
-                        .formatted(reached, walk.plan().apply(from.view(wish)), from, wish, origin(from)));
+                faults.add("the invariant is violated in %s%nreached by %s%nfrom %s%nwith %s%n%s".formatted(reached, walk.plan().apply(from.view(wish)), from, wish, origin(from)));
                 return;
             }
             SyncWorld world = reached.summarised();
@@ -183,9 +189,9 @@ class SyncPlanInterruptionTest {
         private void converges(SyncWorld world, Wish wish) {
             Optional<SyncWorld> end = walk.end(world, wish);
             if (end.isEmpty()) {
-                faults.add("no end from " + world + " with " + wish);
+                faults.add("the plan does not terminate from " + world + " with " + wish);
             } else if (!isMet(end.get(), wish)) {
-                faults.add("from " + world + " the plan ends with " + end.get() + ", wished is " + wish);
+                faults.add("from " + world + " the plan ends with " + end.get() + ", but the desired state is " + wish);
             }
         }
 
@@ -208,7 +214,10 @@ class SyncPlanInterruptionTest {
                                     SyncWorld.EPOCH, SyncWorld.SELF, SyncWorld.OWN, members, count));
         }
 
-        /** Nothing is acknowledged by fewer than wished, nothing is newly established, and who had to leave has left. */
+        /**
+         * Returns true if no commit is acknowledged by fewer standbys than desired, no epoch is newly established, and
+         * every standby that had to leave has left.
+         */
         private static boolean isBlockedBy(SyncWorld world, Wish wish) {
             boolean waits = world.configured().equals(SyncSet.BLOCKED)
                     || world.configured().acknowledgements() >= wish.acknowledgements();

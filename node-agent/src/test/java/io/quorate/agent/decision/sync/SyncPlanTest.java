@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The plan's flows, step by step, when nothing comes between. */
+/** Tests the plan's sequences of steps when nothing interrupts them. */
 class SyncPlanTest {
     private static final SyncWalk WALK = new SyncWalk(SyncPlan::next);
     private static final Incarnation NEW_LIFE = new Incarnation("00000000000000ff");
@@ -72,8 +72,8 @@ class SyncPlanTest {
 
     @Test
     void a_newcomer_and_one_acknowledgement_more_do_not_meet_half_way() {
-        // 2 of b, c, d obeys the law with the record as it is; mixed with 1 of b, c it would make 1 of b, c, d, which
-        // does not.
+        // The set 2 of (b, c, d) is safe under the current record, but mixed with 1 of (b, c) it would give 1 of (b, c,
+        // d), which is not.
         assertThat(flow(settled(1, "b", "c"), quorum(2, "b", "c", "d")))
                 .containsExactly(
                         "record 3 of [b, c, d]", "apply 2 of [b, c, d]", "await", "record 2 of [b, c, d]", "keep");

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Takes a plan's steps in a {@link SyncWorld}: whole, or interrupted. */
+/** Applies a plan's steps to a {@link SyncWorld}, either completely or with an interruption. */
 record SyncWalk(Function<SyncView, SyncStep> plan) {
-    /** Widen, apply, narrow, and as much again when a changed member has to leave first. */
+    /** The step limit: widen, apply and narrow, and as many steps again if a changed member must be removed first. */
     static final int MOST_STEPS = 10;
 
     /**
-     * The worlds that one step can leave behind. A record whose outcome is not known leaves either the world before it or the one
-     * after; the caller asks for the next step only once it knows which.
+     * Returns the states that one step can result in. A proposal with an unknown outcome leaves either the state before
+     * it or the state after it, and the caller requests the next step only once it knows which.
      */
     List<SyncWorld> outcomes(SyncWorld world, Wish wish) {
         SyncStep step = plan.apply(world.view(wish));
@@ -28,7 +28,7 @@ record SyncWalk(Function<SyncView, SyncStep> plan) {
         return outcomes;
     }
 
-    /** The world at the end of the plan; empty when it does not end. */
+    /** Returns the state at the end of the plan, or empty if the plan does not terminate. */
     Optional<SyncWorld> end(SyncWorld start, Wish wish) {
         SyncWorld world = start;
         for (int step = 0; step < MOST_STEPS; step++) {

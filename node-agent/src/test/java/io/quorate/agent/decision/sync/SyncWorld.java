@@ -13,11 +13,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * One instant of a primary: what is recorded, what PostgreSQL was told, and under which sets writes may have been acknowledged.
+ * The modelled state of a primary at one instant: what is recorded, how PostgreSQL is configured, and under which sets
+ * writes may have been acknowledged.
  *
- * @param livesThen in which lives the configured standbys were known when the set came into force
- * @param inForce what PostgreSQL may be doing now
- * @param before what it may have done since somebody last confirmed everything
+ * @param livesThen the incarnations of the configured standbys when the set took effect
+ * @param inForce the configurations that PostgreSQL may be using now
+ * @param before the configurations that it may have used since the standbys last confirmed everything
  */
 record SyncWorld(
         Optional<SyncReplication> recorded,
@@ -31,14 +32,16 @@ record SyncWorld(
     static final NodeId SELF = new NodeId("p");
     static final Incarnation OWN = new Incarnation("00000000000000aa");
 
-    /** What should be, for one walk. */
+    /** The desired configuration for one walk. */
     record Wish(Map<NodeId, Incarnation> standbys, Set<NodeId> leaving, Durability durability, int acknowledgements) {}
 
     /**
-     * What may be in force while walsenders have read different sets: any of {@code listed} may be counted, by anybody's k (syncrep.c:
-     * each lists itself by its own set, and releases by its own k).
+     * The effective configuration while walsenders have read different sets: any standby in {@code listed} may be
+     * counted, with the k of any set (in syncrep.c, each walsender lists itself by its own set and releases waiters by
+     * its own k).
      *
-     * @param byNobody something is held by the primary alone: acknowledged without a standby, or recovered and not confirmed
+     * @param byNobody true if some data is only on the primary, because it was acknowledged without a standby, or was
+     *     recovered and not confirmed
      */
     record Mixture(Set<NodeId> listed, int fewest, boolean byNobody) {
         static final Mixture NOTHING = new Mixture(Set.of(), Integer.MAX_VALUE, false);
@@ -68,13 +71,16 @@ record SyncWorld(
         }
     }
 
-    /** Just promoted: nothing is acknowledged, nobody has confirmed what was recovered. */
+    /**
+     * Returns the state just after a promotion: nothing is acknowledged, and no standby has confirmed the recovered
+     * WAL.
+     */
     static SyncWorld promoted(Optional<SyncReplication> older) {
         return new SyncWorld(
                 older, SyncSet.BLOCKED, true, Map.of(), Map.of(), Mixture.NOTHING, Set.of(Mixture.RECOVERED));
     }
 
-    /** Established, and nothing is under way. */
+    /** Returns an established state with no change in progress. */
     static SyncWorld settled(Map<NodeId, Incarnation> standbys, int acknowledgements) {
         SyncSet set = new SyncSet(standbys.keySet(), acknowledgements);
         return new SyncWorld(
@@ -111,14 +117,17 @@ record SyncWorld(
         return recorded.filter(record -> record.epoch().equals(EPOCH)).isPresent();
     }
 
-    /** Every acknowledged write, and every one that may be acknowledged now, survives any election under the record. */
+    /**
+     * Returns true if every acknowledged write, and every write that may be acknowledged now, survives any election
+     * under the recorded set.
+     */
     boolean isLawful() {
         return !isEstablished() || survives(recorded.orElseThrow());
     }
 
     /**
-     * The same or worse, told by the record: any q of V meet each write, so at least |V| - q + 1 of V hold it, and no more is relied
-     * on. The world has to be lawful.
+     * Returns an equivalent or worse state that is derived from the record alone. Any q members of V include a copy of
+     * each write, so at least |V| - q + 1 members have it, and nothing more is assumed. This state must be safe.
      */
     SyncWorld summarised() {
         Mixture told = recorded.filter(record -> isEstablished() && !record.isAlone())
@@ -139,12 +148,15 @@ record SyncWorld(
         return inForce.isSafeUnder(record) && before.stream().allMatch(mixture -> mixture.isSafeUnder(record));
     }
 
-    /** In the middle: some walsenders have read the new set, some have not. */
+    /** Returns the state in which only some walsenders have read the new set. */
     SyncWorld halfApplied(SyncSet set) {
         return new SyncWorld(recorded, set, false, Map.of(), Map.of(), inForce.and(set), before);
     }
 
-    /** What was acknowledged before is still what it was; nobody has confirmed it anew. */
+    /**
+     * Returns the state after the set has taken effect. Earlier acknowledgements stay as they were, because no standby
+     * has confirmed them again.
+     */
     SyncWorld applied(SyncSet set, Wish wish) {
         Map<NodeId, Incarnation> lives = new TreeMap<>(wish.standbys());
         lives.keySet().retainAll(set.standbys());
@@ -154,7 +166,7 @@ record SyncWorld(
         return new SyncWorld(recorded, set, true, Map.of(), lives, Mixture.of(set), Set.copyOf(all));
     }
 
-    /** Everybody who is listed and wished has flushed everything. */
+    /** Returns the state after every listed and desired standby has flushed everything. */
     SyncWorld confirmedBy(Wish wish) {
         Map<NodeId, Incarnation> all = new TreeMap<>(wish.standbys());
         all.keySet().retainAll(configured.standbys());
@@ -163,7 +175,7 @@ record SyncWorld(
                 recorded, configured, isProven, all, livesThen, inForce, isProven && enough ? Set.of() : before);
     }
 
-    /** PostgreSQL died and started again under the same lease. */
+    /** Returns the state after PostgreSQL has crashed and restarted under the same lease. */
     SyncWorld restarted() {
         return new SyncWorld(recorded, SyncSet.BLOCKED, false, Map.of(), Map.of(), inForce, before);
     }
@@ -176,7 +188,10 @@ record SyncWorld(
         return with(SyncReplication.established(EPOCH, SELF, OWN, standbys, acknowledgements));
     }
 
-    /** Always the first revision: that it grows would make every world a new one. */
+    /**
+     * Returns the state with the given record, always at the first revision. A growing revision would make every state
+     * distinct.
+     */
     private SyncWorld with(SyncReplication record) {
         SyncReplication timeless = new SyncReplication(
                 record.epoch(),

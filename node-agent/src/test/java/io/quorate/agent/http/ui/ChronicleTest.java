@@ -76,7 +76,7 @@ class ChronicleTest {
         assertThat(chronicle.arrivals.of(1)).as("from before its start").isEmpty();
         assertThat(chronicle.arrivals.of(2)).hasValue(seen);
         assertThat(chronicle.arrivals.of(3)).as("caught up with").isEmpty();
-        assertThat(chronicle.arrivals.of(4)).as("to come").isEmpty();
+        assertThat(chronicle.arrivals.of(4)).as("not arrived yet").isEmpty();
     }
 
     @Test

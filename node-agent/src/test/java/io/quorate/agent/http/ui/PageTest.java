@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** By real sockets. */
+/** Tests the web page over real sockets. */
 class PageTest {
     private final AtomicLong nanos = new AtomicLong();
     private final AtomicInteger looks = new AtomicInteger();
@@ -127,7 +127,7 @@ class PageTest {
                     .startsWith("HTTP/1.1 503")
                     .contains("too many ask at once");
             assertThat(page.at("/ui/hour.json", Map.of()).orElseThrow())
-                    .as("what every page asks for still has room")
+                    .as("the requests that every page makes are still queued")
                     .isNotDone();
             for (int pages = 0; pages < 20; pages++) {
                 assertThat(page.at("/ui/events.json", Map.of()).orElseThrow()).isNotDone();

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What node-b knows while node-c coordinates. */
+/** Builds the page models of node-b while node-c is the coordinator. */
 final class Sights {
     static final ApiIdentity IDENTITY = new ApiIdentity("orders", ClusterStates.NODE_B, "0.1.0");
 
@@ -25,7 +25,7 @@ final class Sights {
         return of(ClusterStates.quorum(ClusterStates.healthy()), nodes());
     }
 
-    /** The primary first. */
+    /** Returns the statuses of all nodes, with the primary first. */
     static List<StatusBuilder> nodes() {
         return List.of(
                 StatusBuilder.primary("node-a"),
@@ -33,7 +33,11 @@ final class Sights {
                 StatusBuilder.standby("node-c", "node-a"));
     }
 
-    /** @param nodes those that report */
+    /**
+     * Returns the model for the given state.
+     *
+     * @param nodes the nodes that report their status
+     */
     static Sight of(ClusterState state, List<StatusBuilder> nodes) {
         Map<NodeId, SeenStatus> seen = nodes.stream()
                 .map(StatusBuilder::build)

@@ -155,7 +155,7 @@ public class DoubtWatchTest {
                 () -> now);
     }
 
-    /** The watch only asks. */
+    /** A fake for the watch, which may only probe the postmaster. */
     private static final class Postmaster implements DoubtSteps {
         private boolean answers;
         private int questions;
@@ -168,12 +168,12 @@ public class DoubtWatchTest {
 
         @Override
         public ActionResult<Void> promise(Epoch doubted, long renewals) {
-            throw new AssertionError("the watch promises");
+            throw new AssertionError("the watch must not make a promise");
         }
 
         @Override
         public ActionResult<Void> refuseClients(Duration deadline) {
-            throw new AssertionError("the watch keeps clients out");
+            throw new AssertionError("the watch must not reject clients");
         }
     }
 }

@@ -89,7 +89,7 @@ public final class BackedUpServer implements AutoCloseable {
         Files.writeString(config, options, StandardOpenOption.APPEND);
     }
 
-    /** Returns the same instance until the agent restarts, as in the agent. */
+    /** Returns the same instance until the agent restarts, as the real agent does. */
     private ServerUpkeep upkeep() {
         return upkeeps.computeIfAbsent(primary.server(), server -> primary.upkeep());
     }
@@ -112,7 +112,7 @@ public final class BackedUpServer implements AutoCloseable {
         return backups().prove(plan, phase -> {}, LIMIT);
     }
 
-    /** Lets the agent note how far PostgreSQL has archived, then inspects the repository. */
+    /** Waits until the agent has recorded how far PostgreSQL has archived, then inspects the repository. */
     public RepositoryHealth inspect() throws IOException, InterruptedException {
         servers.await(this::isArchiveCaughtUp, () -> "the archiver has no file left");
         return inspectAtOnce();

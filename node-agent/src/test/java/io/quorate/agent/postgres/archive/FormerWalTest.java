@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class FormerWalTest {
     private static final long SEGMENT = 16L << 20;
 
-    /** 3 began in the middle of segment 4, and was left in the middle of segment 7. */
+    /** Timeline 3 began in the middle of segment 4, and ended in the middle of segment 7. */
     private static final TimelineHistory OWN =
             TimelineHistory.parse(new Timeline(6), "2\t0/4800000\tlost\n\n3\t0/7000060\tlost\n");
 

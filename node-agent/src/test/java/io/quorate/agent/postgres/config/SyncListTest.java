@@ -60,7 +60,7 @@ class SyncListTest {
             assertThat(StandbyName.parse(text)).as(text).isEmpty();
         }
         assertThat(StandbyName.parse("b_e9999999999999999999"))
-                .as("beyond a number")
+                .as("the epoch overflows a long")
                 .isEmpty();
         NodeId longest = new NodeId("n".repeat(30));
         assertThat(new StandbyName(longest, new Epoch(Long.MAX_VALUE)).toString())

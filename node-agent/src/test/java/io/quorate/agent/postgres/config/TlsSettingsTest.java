@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whose certificate a server shows, and what stands in the place of settings with which it does not start. */
+/** Tests which certificate a server presents, and which settings replace those with which it cannot start. */
 class TlsSettingsTest {
     private static final Path OWN = Path.of("/srv/tls/node.pem");
 
@@ -72,7 +72,7 @@ class TlsSettingsTest {
         Files.writeString(data.resolve("postgresql.auto.conf"), "ssl_cert_file = '/c'\nssl = off\n");
 
         assertThat(read().values()).isEqualTo(Map.of("ssl_cert_file", "/c", "ssl", "off"));
-        assertThat(read().certificate(data)).as("nobody is shown it").isEmpty();
+        assertThat(read().certificate(data)).as("no certificate is presented").isEmpty();
     }
 
     @Test

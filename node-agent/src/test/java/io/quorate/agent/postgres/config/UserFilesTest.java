@@ -102,12 +102,12 @@ class UserFilesTest {
 
         assertThat(RawText.read(config)).isEqualTo("# Of all nodes now: work_mem = '9MB'\nhuge_pages = on\n");
         assertThat(RawText.read(hba))
-                .as("nobody gets in before the lines of all nodes are there")
+                .as("no client can connect before the cluster-wide rules exist")
                 .startsWith("#");
         assertThat(RawText.read(hba).lines()).hasSize(1);
     }
 
-    /** Else they would come back on this node alone when the lines that refuse everybody are taken out. */
+    /** Otherwise these rules would take effect again on this node alone when the final reject rules are removed. */
     @Test
     void lines_of_a_server_that_all_nodes_have_now_do_not_count_in_its_own_file() throws Exception {
         write(data.resolve("postgresql.conf"), "");

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The numbers are those of DBState in PostgreSQL's pg_control.h. */
+/** The numbers are the values of DBState in PostgreSQL's pg_control.h. */
 class ControlStateTest {
     @ParameterizedTest
     @CsvSource({"0, true", "1, true", "2, true", "3, false", "4, false", "5, false", "6, false", "7, true", "-1, true"})

@@ -36,7 +36,7 @@ class DataDirectoryLookTest {
 
     @Test
     void what_cannot_be_looked_at_is_not_taken_for_missing() throws IOException {
-        // Stands for a broken disk: the answer is another one than "no such file".
+        // This simulates a broken disk, which gives an error other than "no such file".
         Files.writeString(data.resolve("global"), "no directory");
 
         assertThatThrownBy(this::state).isInstanceOf(IOException.class);

@@ -127,7 +127,7 @@ class DataIncarnationTest {
         assertThat(ofRestartedAgent().read().orElseThrow().equals(first)).isEqualTo(isBirthKnown);
     }
 
-    /** Its owner may have put it there. */
+    /** The operator may have put such a directory there. */
     @Test
     void no_life_begins_in_a_directory_without_the_fence_and_the_one_that_lost_it_goes_on() throws IOException {
         new StandingFence(files.data()).removeForGood();
@@ -142,7 +142,7 @@ class DataIncarnationTest {
         assertThat(ofRestartedAgent().isOfThisDirectory()).isTrue();
         Files.writeString(files.incarnation(), "\0\0\0\0");
         assertThat(incarnation.isOfThisDirectory())
-                .as("damaged, not taken away")
+                .as("the record is corrupt, not removed")
                 .isTrue();
         incarnation.remove();
         assertThat(incarnation.isOfThisDirectory()).isFalse();

@@ -14,11 +14,14 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every start of the server rotates its log first, so a rotation that needs space would keep the servers of all nodes down. */
+/**
+ * Every server start first rotates the server log, so a rotation that needs disk space would keep the servers of all
+ * nodes from starting.
+ */
 class ServerLogRotationIT {
     @Test
     void a_large_log_on_a_full_volume_is_cut_to_its_end(@TempDir Path volume) throws IOException, InterruptedException {
-        assumeThat(System.getProperty("user.name")).as("mounts a small volume").isEqualTo("root");
+        assumeThat(System.getProperty("user.name")).as("the test mounts a small volume").isEqualTo("root");
         run("mount", "-t", "tmpfs", "-o", "size=20m", "none", volume.toString());
         try {
             ServerFiles files = new ServerFiles(volume, volume);

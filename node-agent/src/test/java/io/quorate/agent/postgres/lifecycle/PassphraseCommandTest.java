@@ -18,7 +18,7 @@ class PassphraseCommandTest {
     @TempDir
     Path directory;
 
-    /** It waits for a program, as a postmaster does, and then goes on. */
+    /** Starts a fake server that waits for a program, as a postmaster does, and then continues. */
     private Process serverThatWaits() throws IOException {
         return new ProcessBuilder(program("postgres", "sleep 60\nexit 3\n")).start();
     }
@@ -31,7 +31,7 @@ class PassphraseCommandTest {
         return program.toString();
     }
 
-    /** A long recovery, beside a program that an extension has started. */
+    /** Simulates a long recovery, alongside a program that an extension has started. */
     @Test
     void a_server_that_has_begun_its_own_processes_waits_for_no_program_any_more() throws Exception {
         String recovery = program("recovery/postgres", "read until_the_test_ends\n");

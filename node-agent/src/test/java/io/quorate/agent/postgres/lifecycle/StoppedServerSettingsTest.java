@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is to be known of settings where no server runs; PostgreSQL's programs are scripts here. */
+/** Tests the handling of settings while no server is running. PostgreSQL's programs are replaced by scripts. */
 class StoppedServerSettingsTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final String CONTROL = """

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Why a real standby, b, does not stream from its primary, a, and whether its data can be gone on with. */
+/**
+ * Tests the diagnosis of why a real standby, b, does not stream from its primary, a, and whether it can continue with
+ * its data.
+ */
 class UpstreamQuestionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Duration QUESTION = Duration.ofSeconds(10);
@@ -119,7 +122,7 @@ class UpstreamQuestionIT {
     void a_standby_at_the_very_end_of_a_segment_lacks_nothing() {
         a.execute("INSERT INTO kept VALUES (1)");
         a.query("SELECT pg_switch_wal()::text");
-        servers.await(() -> b.look().position().equals(a.look().position()), () -> "b has all: " + b.look());
+        servers.await(() -> b.look().position().equals(a.look().position()), () -> "b has all WAL: " + b.look());
 
         assertThat(ask(a.asUpstream()).verdict()).isEqualTo(Verdict.FITS);
     }
@@ -127,7 +130,7 @@ class UpstreamQuestionIT {
     @Tag("rewind")
     @Test
     void a_former_primary_that_wrote_more_has_diverged_and_one_that_did_not_fits() {
-        servers.await(() -> b.look().position().equals(a.look().position()), () -> "b has all: " + b.look());
+        servers.await(() -> b.look().position().equals(a.look().position()), () -> "b has all WAL: " + b.look());
         b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
         a.execute("INSERT INTO kept VALUES (1)");
         assertThat(a.server().endAtOnce(LIMIT)).isTrue();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who gets in, when, and with what; and that passwords stay where they are. */
+/** Tests which clients can connect and when, and that passwords do not leak. */
 class AdmissionIT {
     private static final String RELOAD = "received SIGHUP, reloading configuration files";
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;

@@ -36,14 +36,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A primary is lost before it has archived its last WAL, and numbers of timelines with it. */
+/**
+ * Tests WAL archiving after a primary is lost before it has archived its last WAL, and after reserved timeline numbers
+ * were never used.
+ */
 class ArchiveSuccessionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
-    /** The command of the PostgreSQL manual. */
+    /** The archive_command from the PostgreSQL manual, which refuses existing files. */
     private static final String REFUSING = "test ! -f %1$s/%%f && cp %%p %1$s/%%f";
 
-    /** The same in a form that the agent does not recognise. It logs every call. */
+    /** The same command in a form that the agent does not recognize. It logs every call. */
     private static final String OPAQUE = "echo %%f >>%1$s/calls; " + REFUSING;
 
     private final List<Promotion> promotions = new ArrayList<>();
@@ -88,12 +91,12 @@ class ArchiveSuccessionIT {
         ServerArchive fed = b.upkeep().archive();
         fed.heard(whole);
         assertThat(awaitEvent(fed)).contains("archives what the primaries before it");
-        // The archiver looks once a minute, and when a segment ends.
+        // The archiver checks for work once a minute, and whenever a segment is completed.
         b.execute("INSERT INTO t SELECT generate_series(1, 1000)");
         b.execute("SELECT pg_switch_wal()");
         servers.await(
                 () -> look(fed).isEmpty() && isWholeIn(5, fed) && isIdle(b),
-                () -> "the archive is whole: " + fed.mark() + ", " + files(archive));
+                () -> "the archive is complete: " + fed.mark() + ", " + files(archive));
 
         assertThat(files(archive)).contains("00000002.history", "00000003.history", "00000004.history");
         assertThat(restoredRows()).containsExactly("3000");
@@ -236,7 +239,7 @@ class ArchiveSuccessionIT {
                 .isEqualTo(!isInArchive);
     }
 
-    /** How far a promotion has come when its node is lost. */
+    /** The step that a promotion has reached when its node is lost. */
     private enum Step {
         RESERVED,
         PLACEHOLDERS_WRITTEN,
@@ -245,7 +248,7 @@ class ArchiveSuccessionIT {
         SEGMENT_ARCHIVED
     }
 
-    /** The agent of the next primary is lost, too, after its first look at the archive. */
+    /** The agent of the next primary also crashes, after its first poll of the archive. */
     @Tag("slow")
     @ParameterizedTest
     @EnumSource
@@ -288,7 +291,7 @@ class ArchiveSuccessionIT {
         assertThat(b.server().endAtOnce(LIMIT)).isTrue();
     }
 
-    /** Its first file came through, and the next ones do not: the command fails as quickly as one that refuses what it has. */
+    /** The first file is archived and the next ones fail, as quickly as a command that refuses an existing file. */
     @Test
     void an_archive_that_is_away_for_a_moment_is_not_taken_for_one_that_has_all() throws Exception {
         Path reachable = Files.createFile(servers.root().resolve("reachable"));
@@ -306,13 +309,11 @@ class ArchiveSuccessionIT {
         told.addAll(look(fed));
 
         assertThat(isWholeIn(5, fed) && !files(archive).containsAll(lost))
-                .as(() -> "the archive is taken for whole, " + fed.mark() + ", and lacks " + lost + ": "
-                        + files(archive) + "; told: " + told + ", problems: "
-                        + b.server().problems())
+                .as(() -> "the archive is marked complete, " + fed.mark() + ", but lacks " + lost + ": " + files(archive) + "; events: " + told + ", problems: " + b.server().problems())
                 .isFalse();
     }
 
-    /** As cp leaves it when its host is lost, or when the agent ends it after a minute. */
+    /** cp leaves such a partial file when its host is lost, or when the agent kills it after a minute. */
     @Tag("slow")
     @Test
     void half_a_file_is_not_taken_for_archived() throws Exception {
@@ -331,14 +332,17 @@ class ArchiveSuccessionIT {
                 fed,
                 () -> files(archive).contains(newer)
                         && b.server().problems().toString().contains(half.getFileName() + " that differs"));
-        assertThat(isWholeIn(5, fed)).as("the archive is taken for whole").isFalse();
+        assertThat(isWholeIn(5, fed)).as("the archive is marked complete").isFalse();
 
         Files.delete(half);
         awaitBeside(fed, () -> isWholeIn(5, fed) && isIdle(b));
         assertThat(restoredRowsOf(b)).containsExactly("2004");
     }
 
-    /** WAL-G never replaces a history file by another text, and PostgreSQL's manual advises the same for every file. */
+    /**
+     * WAL-G never replaces a history file with different content, and the PostgreSQL manual advises the same for every
+     * file.
+     */
     @Test
     void the_archiver_is_not_held_up_by_the_history_of_a_primary_that_was_lost_at_once() throws Exception {
         WalPosition whole = serveAndBackUp("if test -e %1$s/%%f; then cmp -s %%p %1$s/%%f; else cp %%p %1$s/%%f; fi");
@@ -355,7 +359,10 @@ class ArchiveSuccessionIT {
         awaitArchivedBeside(fed, end);
     }
 
-    /** After a failover, over ssh, say. The mark lags, so the archive has the first of the files. */
+    /**
+     * Simulates a slow archive, for example over SSH, after a failover. The mark lags, so the archive already has the
+     * first of the files.
+     */
     @Tag("slow")
     @Test
     void an_archive_that_refuses_slowly_does_not_hold_the_archiver_up() throws Exception {
@@ -372,7 +379,7 @@ class ArchiveSuccessionIT {
         awaitArchivedBeside(fed, end);
     }
 
-    /** The next one has removed it long ago: it took it for archived. */
+    /** The next primary removed that WAL long ago, because it had marked it as archived. */
     @Test
     void what_only_the_lost_primary_still_has_outlives_its_rewind_but_not_what_that_takes_back() throws Exception {
         Path reachable = serveWithoutKeptWal();
@@ -426,7 +433,7 @@ class ArchiveSuccessionIT {
         assertThat(files(archive)).containsAll(waiting);
     }
 
-    /** A node that was lost right after its promotion has left the same timeline in the same segment. */
+    /** A node that was lost right after its promotion had branched off the same timeline in the same segment. */
     @Test
     void the_archiver_is_not_held_up_by_a_partial_file_that_the_archive_has_from_another_promotion() throws Exception {
         WalPosition whole = serveAndBackUp("case %%f in 00000002*.partial) false;; *) cp %%p %1$s/%%f;; esac");
@@ -438,7 +445,10 @@ class ArchiveSuccessionIT {
         awaitArchivedBeside(fed, writeSegments(b).get(0));
     }
 
-    /** Two outages, or a repository with room for small files only. The script ends as pgBackRest does then. */
+    /**
+     * Simulates two outages, or a repository with space for small files only. The script exits with pgBackRest's code
+     * for that case.
+     */
     @Test
     void what_pgbackrest_fails_with_again_and_again_is_not_taken_for_archived() throws Exception {
         Path failing = servers.root().resolve("failing");
@@ -456,11 +466,11 @@ class ArchiveSuccessionIT {
 
         awaitBeside(
                 fed, () -> isWholeIn(5, fed) || b.server().problems().toString().contains(lost));
-        assertThat(isWholeIn(5, fed)).as("the archive is taken for whole").isFalse();
+        assertThat(isWholeIn(5, fed)).as("the archive is marked complete").isFalse();
 
         Files.delete(failing);
-        // The end of a segment wakes the archiver. A reload does not in PostgreSQL 13, which would try again after a
-        // minute.
+        // Completing a segment wakes the archiver. In PostgreSQL 13 a reload does not, and the archiver would retry
+        // only after a minute.
         b.execute("INSERT INTO t VALUES (0)");
         b.execute("SELECT pg_switch_wal()");
         awaitBeside(fed, () -> isWholeIn(5, fed));
@@ -468,7 +478,7 @@ class ArchiveSuccessionIT {
         assertThat(b.server().problems()).noneMatch(problem -> problem.contains(lost));
     }
 
-    /** The archive is away afterwards, until there is the file that is returned. */
+    /** Starts the cluster and makes the archive unavailable. Creating the returned file makes it available again. */
     private Path serveWithoutKeptWal() throws IOException {
         Files.writeString(a.settings().userConfig(), "wal_keep_size = 0\n");
         Files.writeString(b.settings().userConfig(), "wal_keep_size = 0\n");
@@ -478,7 +488,7 @@ class ArchiveSuccessionIT {
         return reachable;
     }
 
-    /** Returns their names. */
+    /** Writes and completes three segments, and returns their names. */
     private static List<String> writeSegments(TestServer primary) {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
@@ -507,14 +517,14 @@ class ArchiveSuccessionIT {
         awaitBeside(fed, () -> files(archive).contains(end));
     }
 
-    /** While the agent looks after the archive. */
+    /** Waits for the condition while polling the archive as the agent does. */
     private void awaitBeside(ServerArchive fed, BooleanSupplier condition) {
         servers.await(
                 () -> {
                     List<String> unused = look(fed);
                     return condition.getAsBoolean();
                 },
-                () -> "the archive goes on: " + fed.mark() + ", " + files(archive));
+                () -> "archiving progresses: " + fed.mark() + ", " + files(archive));
     }
 
     private static List<String> unarchivedOf(TestServer node) throws IOException {
@@ -573,7 +583,7 @@ class ArchiveSuccessionIT {
                 0));
     }
 
-    /** Returns up to where the archive is whole. */
+    /** Takes a base backup, and returns the position up to which the archive is complete. */
     private WalPosition backUp() {
         a.execute("CREATE TABLE t (a int)");
         a.execute("INSERT INTO t SELECT generate_series(1, 1000)");
@@ -592,13 +602,16 @@ class ArchiveSuccessionIT {
         return new WalPosition(new Timeline(2), Lsn.parse(next));
     }
 
-    /** Not by its name: where nothing was written since the last switch, PostgreSQL 17 and later name the segment that has only begun. */
+    /**
+     * Completes the current segment and waits for the archiver to be idle. It does not wait for a name, because
+     * PostgreSQL 17 and later return the new segment's name if nothing was written since the last switch.
+     */
     private void awaitArchivedSegment() {
         a.execute("SELECT pg_switch_wal()");
         servers.await(() -> isIdle(a), () -> "all of a is archived: " + files(archive));
     }
 
-    /** The first of them is archived after all. */
+    /** Kills the primary with WAL that is not archived. The first of the segments is archived nevertheless. */
     private void loseWithWalThatIsNotArchived() throws IOException {
         a.execute("CREATE TABLE filler (a int)");
         awaitArchivedSegment();
@@ -628,7 +641,7 @@ class ArchiveSuccessionIT {
         return restoredRows();
     }
 
-    /** As the manual of PostgreSQL says, once the copy is one as any other. */
+    /** Detaches the backup, recovers it as the PostgreSQL manual describes, and returns its row count. */
     private List<String> restoredRows() throws IOException {
         a.done(new CopiedData(Optional.of(a.settings().data()), backup).release());
         put("recovery.signal", "");
@@ -651,7 +664,7 @@ class ArchiveSuccessionIT {
         }
     }
 
-    /** Empty during the recovery. */
+    /** Returns the row count, or an empty list during recovery. */
     private List<String> countRows() {
         ProgramRun count = a.byHand(
                 "psql",

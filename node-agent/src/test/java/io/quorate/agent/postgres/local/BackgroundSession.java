@@ -4,14 +4,17 @@ import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
 import java.util.List;
 
-/** What a person at the machine has a server do, in a session and a thread of its own; it ends with its server at the latest. */
+/**
+ * Runs statements as a local operator would, in a separate session and thread. The session ends at the latest when its
+ * server stops.
+ */
 final class BackgroundSession {
     static final String APPLICATION_NAME = "psql";
     private static final int MOST_LOOKS = 1000;
 
     private BackgroundSession() {}
 
-    /** Returns when the last of these statements is being executed. */
+    /** Starts the statements, and returns when the last one is executing. */
     static void begin(TestServer server, String... statements) {
         Thread thread = new Thread(() -> run(server, statements), statements[statements.length - 1]);
         thread.setDaemon(true);
@@ -24,7 +27,7 @@ final class BackgroundSession {
                 return;
             }
         }
-        throw new AssertionError("nobody executes: " + last);
+        throw new AssertionError("no session is executing: " + last);
     }
 
     private static void run(TestServer server, String... statements) {
@@ -35,7 +38,7 @@ final class BackgroundSession {
                 session.execute(statement);
             }
         } catch (SQLException ended) {
-            // By whoever is tested.
+            // The code under test has terminated the session.
         }
     }
 }

@@ -9,7 +9,10 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** An application that commits one row after the other, as fast as it is told that the last one is done, until it is closed. */
+/**
+ * An application that commits one row after another, each as soon as the previous commit is acknowledged, until it is
+ * closed.
+ */
 final class BusyClient implements AutoCloseable {
     private final TestServer primary;
     private final Connection connection;
@@ -56,17 +59,17 @@ final class BusyClient implements AutoCloseable {
         }
     }
 
-    /** How many commits it has been told of. */
+    /** Returns the number of acknowledged commits. */
     long acknowledged() {
         return acknowledged.get();
     }
 
-    /** Where the WAL ended before the last of these was written. */
+    /** Returns the end of the WAL before the last acknowledged commit was written. */
     Lsn lastBegun() {
         return lastBegun;
     }
 
-    /** Its server waits for standbys before it tells. */
+    /** Returns true if the current commit is waiting for synchronous standbys. */
     boolean isWaiting() {
         return primary.query("SELECT COALESCE(wait_event, '') FROM pg_stat_activity WHERE pid = " + backend)
                 .equals(List.of("SyncRep"));
@@ -74,7 +77,7 @@ final class BusyClient implements AutoCloseable {
 
     @Override
     public void close() throws SQLException {
-        // A close waits for the statement that waits for standbys.
+        // Abort the connection, because close() would wait for a statement that is waiting for standbys.
         connection.abort(Runnable::run);
         try {
             thread.join();

@@ -9,7 +9,10 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
-/** A client that pg_hba has let in, that was asked for its password, and does not answer (manual, section 55.2.1). */
+/**
+ * A client that pg_hba.conf has accepted and that never answers the password request (PostgreSQL manual, section
+ * 55.2.1).
+ */
 final class DawdlingLogin implements AutoCloseable {
     private static final int PROTOCOL_3_0 = 3 << 16;
     private static final int LENGTH_AND_VERSION = 8;
@@ -21,7 +24,7 @@ final class DawdlingLogin implements AutoCloseable {
         this.socket = socket;
     }
 
-    /** Returns when the server waits for the password. */
+    /** Starts a login, and returns when the server is waiting for the password. */
     static DawdlingLogin begin(ServerConfig settings, String user, String database) throws IOException {
         Socket socket = new Socket(settings.host(), settings.port());
         socket.setSoTimeout(READ_LIMIT_MILLIS);
@@ -41,7 +44,7 @@ final class DawdlingLogin implements AutoCloseable {
         return new DawdlingLogin(socket);
     }
 
-    /** The server has closed the connection, or does so within 20 s; by itself it waits for a minute. */
+    /** Returns true if the server closes the connection within 20s. By itself it would wait for a minute. */
     boolean isEnded() throws IOException {
         try {
             byte[] rest = new byte[1024];

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A standby that is to replay an hour late, as against mistakes of people. */
+/** Tests a standby that replays WAL with a delay of one hour, as protection against operator errors. */
 class DelayedStandbyIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
-    /** Nothing here takes an hour. */
+    /** A short time limit, which shows that no operation waits for the delay. */
     private static final Duration SHORT = Duration.ofSeconds(20);
 
     private TestServers servers;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** PostgreSQL's connections by TLS: between nodes, and when the users' certificate is broken. */
+/** Tests PostgreSQL's TLS connections between nodes, and the handling of an invalid user certificate. */
 class EncryptionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String STREAMS = "SELECT ssl::text FROM pg_stat_ssl JOIN pg_stat_replication USING (pid)";
@@ -42,7 +42,7 @@ class EncryptionIT {
         servers.close();
     }
 
-    /** What a user has written, read by a start. */
+    /** Restarts the server with these lines as the user's configuration. */
     private void startWith(String... lines) throws IOException {
         a.done(a.server().stopFast(LIMIT));
         Files.write(a.settings().userConfig(), List.of(lines));
@@ -57,7 +57,7 @@ class EncryptionIT {
         return a.settings().certificate().orElseThrow().toString();
     }
 
-    /** A key with its certificate, as a user brings them; the server's user can read it. */
+    /** Runs a command that creates a user-provided key or certificate file, readable by the server's user. */
     private Path bring(String name, String... command) {
         Path file = a.settings().data().resolve(name);
         List<String> all = new ArrayList<>(a.account().commandPrefix());
@@ -131,7 +131,7 @@ class EncryptionIT {
 
         servers.await(
                 () -> show("ssl_cert_file").equals("mine.pem"),
-                () -> "it is taken: " + a.server().problems());
+                () -> "the repaired certificate is in use: " + a.server().problems());
         assertThat(a.server().problems()).isEmpty();
     }
 
@@ -205,7 +205,7 @@ class EncryptionIT {
         List<String> unused = a.upkeep().look(false, LIMIT);
         servers.await(
                 () -> show("ssl_cert_file").equals(own()),
-                () -> "it is back: " + a.server().problems());
+                () -> "the node's own certificate is in use again: " + a.server().problems());
     }
 
     @Test
@@ -238,7 +238,7 @@ class EncryptionIT {
 
         servers.await(
                 () -> show("ssl_cert_file").equals(own()),
-                () -> "it is replaced: " + a.server().problems());
+                () -> "the certificate is replaced: " + a.server().problems());
         assertThat(a.server().problems()).singleElement().asString().contains("SCRAM");
         assertThat(first).isEqualTo(second).isEqualTo(third);
         startWith("ssl_cert_file = 'mine.pem'", "ssl_key_file = 'mine.pem'");

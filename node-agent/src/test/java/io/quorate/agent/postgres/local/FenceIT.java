@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What people do to a server behind the agent's back does not make a second primary. */
+/** Tests that manual actions on a server, bypassing the agent, do not create a second primary. */
 class FenceIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -52,7 +52,7 @@ class FenceIT {
         assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
     }
 
-    /** As a rule has it ended. */
+    /** The server is killed in the same way as a rule would kill it. */
     @Test
     void a_primary_without_a_fence_stays_the_clusters_and_is_behind_one_after_its_end() throws IOException {
         StandingFence fence = new StandingFence(a.settings().data());
@@ -65,10 +65,10 @@ class FenceIT {
         assertThat(a.look().process()).isEqualTo(ServerProcess.DOWN);
     }
 
-    /** Somebody has found out which files keep it from being writable. */
+    /** An operator has found and removed the files that keep the server read-only. */
     @Test
     void a_primary_whose_fence_was_removed_by_hand_ends_with_the_lease_all_the_same() throws IOException {
-        // As its agent does each second.
+        // Observe the server, as its agent does every second.
         assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
         a.done(a.server().stopFast(LIMIT));
         new StandingFence(a.settings().data()).removeForGood();

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An {@code archive_command} that does not end keeps PostgreSQL from ending, and not its data from being shut down. */
+/**
+ * Tests that a hanging {@code archive_command} keeps PostgreSQL from exiting, but not from writing its shutdown
+ * checkpoint.
+ */
 class HungArchiverIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -57,7 +60,7 @@ class HungArchiverIT {
         assertThat(a.done(a.server().stopFast(LIMIT))).isEqualTo(end);
 
         assertThat(a.processes().all()).isEmpty();
-        assertThat(isCommandRunning()).as("the command goes with its archiver").isFalse();
+        assertThat(isCommandRunning()).as("the command exits with its archiver").isFalse();
         a.done(a.server().startFenced(LIMIT));
     }
 

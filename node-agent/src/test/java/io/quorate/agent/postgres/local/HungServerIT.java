@@ -21,15 +21,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Processes of a real server that live and do not go on: what a look makes of them, how soon, and that an end is one for good. */
+/**
+ * Tests a real server whose processes are alive but stalled: how and how soon an observation shows that, and that a
+ * kill removes all processes.
+ */
 @Timeout(300)
 class HungServerIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
-    /** A kept session lives for 2 s and a look takes 1 s; the rest is for a busy machine. */
+    /** A reused session lives for 2 s and an observation takes 1 s. The rest allows for a busy machine. */
     private static final Duration SEEN_AS_SILENT = Duration.ofSeconds(10);
 
-    /** Suspicion and probe, 2 s each, and a look; the rest is for a busy machine. */
+    /** The suspicion and the probe take 2 s each, plus one observation. The rest allows for a busy machine. */
     private static final Duration SEEN_AS_STUCK = Duration.ofSeconds(12);
 
     private static final Duration LONGEST_LOOK = Duration.ofSeconds(2);
@@ -87,7 +90,7 @@ class HungServerIT {
     @Test
     void a_server_that_starts_without_an_end_says_so_as_long_as_it_is_let() throws Exception {
         assertThat(a.server().endAtOnce(LIMIT)).isTrue();
-        // The startup process looks for the next timeline first, and never comes back from opening this.
+        // The startup process first opens the history file of the next timeline, and blocks forever on this FIFO.
         Path history = a.dataFile("pg_wal/00000003.history");
         assertThat(new ProcessBuilder("mkfifo", history.toString()).start().waitFor())
                 .isZero();
@@ -159,7 +162,7 @@ class HungServerIT {
         assertThat(a.query(NEXT_TRANSACTION)).isEqualTo(before);
     }
 
-    /** As a person would, and without waiting for it. */
+    /** Starts the server as an operator would, without waiting for it. */
     private void startByHand() {
         Path state = a.settings().state();
         ProgramRun start = a.byHand(
@@ -218,7 +221,7 @@ class HungServerIT {
         assertThat(a.server().observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
     }
 
-    /** All that looks have shown in this time. */
+    /** Returns all states that are observed during the given time. */
     private Set<ServerProcess> looksFor(Duration time) {
         long began = System.nanoTime();
         Set<ServerProcess> seen = EnumSet.noneOf(ServerProcess.class);

@@ -14,15 +14,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The data directory that initdb makes, made once for all tests of this JVM: to copy it takes a tenth of the time. All copies are of one
- * database system.
+ * A data directory from initdb, created once for all tests of this JVM, because copying it takes a tenth of the time.
+ * All copies belong to the same database system.
  */
 final class InitialData {
     private static Optional<Path> kept = Optional.empty();
 
     private InitialData() {}
 
-    /** As {@link PostgresServer#initialise} leaves an empty node. */
+    /** Gives an empty node the state that {@link PostgresServer#initialise} would leave. */
     static synchronized void makeFor(TestServer node) throws IOException {
         Path data = node.settings().data();
         if (kept.isPresent()) {
@@ -38,7 +38,7 @@ final class InitialData {
         }
     }
 
-    /** With owners and modes. */
+    /** Copies a directory, preserving owners and modes. */
     private static void copy(Path from, Path to) throws IOException {
         try {
             ProgramRun run = new Programs()

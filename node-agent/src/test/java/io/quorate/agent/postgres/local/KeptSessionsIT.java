@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Operations that clients wait for use the sessions that are open already. */
+/** Tests that operations for which clients wait reuse sessions that are already open. */
 class KeptSessionsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String LOGIN = "connection authorized";

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A primary whose archive does not take anything, and that becomes a standby then. */
+/** Tests a primary whose archive rejects all files, and which then becomes a standby. */
 class LateArchivingIT {
     private TestServers servers;
     private TestServer a;
@@ -83,7 +83,7 @@ class LateArchivingIT {
 
     @Test
     void while_the_archive_refuses_it_that_is_told() throws Exception {
-        // A mark beyond the files does not prove that the archive has them: it also passes over a gap.
+        // A mark beyond the files does not prove that the archive has them, because it can also skip a gap.
         a.upkeep().archive().heard(new WalPosition(new Timeline(2), Lsn.parse("0/9000000")));
 
         assertThat(look()).isEmpty();

@@ -4,7 +4,7 @@ import io.quorate.agent.postgres.PostgresServerContract;
 import io.quorate.agent.postgres.ServersUnderTest;
 import java.io.IOException;
 
-/** {@link LocalPostgresServer} under the contract. */
+/** Runs the server contract tests against {@link LocalPostgresServer}. */
 public class LocalPostgresServerContractIT extends PostgresServerContract {
     @Override
     protected ServersUnderTest create() throws IOException {

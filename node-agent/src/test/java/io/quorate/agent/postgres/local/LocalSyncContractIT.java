@@ -4,7 +4,7 @@ import io.quorate.agent.postgres.ServersUnderTest;
 import io.quorate.agent.postgres.SyncContract;
 import java.io.IOException;
 
-/** {@link LocalPostgresServer} under the contract of what commits wait for. */
+/** Runs the synchronous replication contract tests against {@link LocalPostgresServer}. */
 public class LocalSyncContractIT extends SyncContract {
     @Override
     protected ServersUnderTest create() throws IOException {

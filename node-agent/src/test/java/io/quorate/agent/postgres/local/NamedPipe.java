@@ -9,8 +9,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.stream.Stream;
 
 /**
- * A pipe that nobody writes to. A session that reads it waits in the kernel, where PostgreSQL cannot interrupt it: it does not end before its
- * server is killed, or somebody writes.
+ * A named pipe without a writer. A session that reads it blocks in the kernel, where PostgreSQL cannot interrupt it,
+ * until its server is killed or a writer opens the pipe.
  */
 final class NamedPipe {
     private final Path path;
@@ -26,7 +26,7 @@ final class NamedPipe {
                             .start()
                             .waitFor()
                     != 0) {
-                throw new AssertionError("no named pipe can be made at " + path);
+                throw new AssertionError("could not create a named pipe at " + path);
             }
             Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         } catch (IOException e) {
@@ -38,7 +38,7 @@ final class NamedPipe {
         return new NamedPipe(path);
     }
 
-    /** A session reads it from now on, after these statements. */
+    /** Starts a session that runs the given statements and then reads the pipe. */
     void readIn(TestServer server, String... before) {
         BackgroundSession.begin(
                 server,
@@ -46,7 +46,7 @@ final class NamedPipe {
                         .toArray(String[]::new));
     }
 
-    /** Whoever reads it goes on: PostgreSQL finds that it is no file that it could read as soon as somebody is there to write. */
+    /** Unblocks the reader. As soon as there is a writer, PostgreSQL finds that the pipe is not a readable file. */
     void open() {
         try {
             Files.newOutputStream(path, StandardOpenOption.WRITE).close();

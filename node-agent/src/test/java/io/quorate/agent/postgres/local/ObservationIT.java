@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a look at a server tells, also when the server tells nothing. */
+/** Tests what an observation of a server shows, even if the server does not respond. */
 class ObservationIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -67,7 +67,7 @@ class ObservationIT {
                 () -> "primary again: " + a.server().observe());
     }
 
-    /** A promotion would be given up for it, and its server ended. */
+    /** Otherwise a promotion would be abandoned and its server killed. */
     @Test
     void a_server_that_leaves_recovery_while_it_is_asked_shows_as_a_primary() throws SQLException {
         a.execute("CREATE SEQUENCE asked");
@@ -108,7 +108,7 @@ class ObservationIT {
                         .position()
                         .filter(at -> at.lsn().compareTo(end) >= 0)
                         .isPresent(),
-                () -> "b has all: " + b.server().observe());
+                () -> "b has all WAL: " + b.server().observe());
 
         WalPosition cut = b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
         a.execute("INSERT INTO kept VALUES (0)");

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An agent that stands still in the midst of a promotion, past its deadline: the guard was armed before, and goes on alone. */
+/**
+ * Tests an agent that stalls past its deadline during a promotion. The guard was armed beforehand and acts on its own.
+ */
 @Timeout(300)
 class PausedPromotionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
@@ -93,17 +95,17 @@ class PausedPromotionIT {
                 () -> Files.notExists(a.dataFile("standby.signal")) || hasEnded(),
                 () -> "the promotion passes the fence");
 
-        servers.await(this::hasEnded, () -> "the server ends");
+        servers.await(this::hasEnded, () -> "the server exits");
 
         requireFenced();
     }
 
-    /** The lease is safe at the last look; when the agent goes on the deadline has passed. */
+    /** Returns a lease check that reports the lease as safe, but only returns after the deadline has passed. */
     private BooleanSupplier safeAndThenPaused(Runnable meanwhile) {
         return () -> {
             assertThat(a.dataFile("standby.signal")).as("lowered").isRegularFile();
             meanwhile.run();
-            servers.await(this::hasEnded, () -> "the guard ends the server, and puts the fence back");
+            servers.await(this::hasEnded, () -> "the guard kills the server and restores the fence");
             return true;
         };
     }

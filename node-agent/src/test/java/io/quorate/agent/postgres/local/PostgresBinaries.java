@@ -12,8 +12,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Finds a PostgreSQL for the tests: of the version that is asked for ({@code mvn verify -Dpostgres.version=18}), else an installed one, on
- * PATH first, else the newest of Debian's directories.
+ * Finds the PostgreSQL programs for the tests. It uses the requested version
+ * ({@code mvn verify -Dpostgres.version=18}), or otherwise an installed one: first from PATH, then the newest of
+ * Debian's directories.
  */
 public final class PostgresBinaries {
     private static final String VERSION = "QUORATE_LOCAL_POSTGRESQL";
@@ -34,7 +35,7 @@ public final class PostgresBinaries {
                     .start();
             String directory = new String(fetch.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
             if (fetch.waitFor() != 0) {
-                throw new IllegalStateException("PostgreSQL " + version + " cannot be had: see above");
+                throw new IllegalStateException("could not fetch PostgreSQL " + version + ": see the output above");
             }
             return Path.of(directory);
         } catch (IOException e) {

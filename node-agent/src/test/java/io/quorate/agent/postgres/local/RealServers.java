@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Real servers, whose clients each commit one table. */
+/** Real servers for the contract tests. Each client commits one table. */
 public record RealServers(TestServers servers, WaitingClients clients) implements ServersUnderTest {
     static RealServers create() throws IOException {
         return new RealServers(TestServers.create(3), new WaitingClients());
@@ -45,8 +45,8 @@ public record RealServers(TestServers servers, WaitingClients clients) implement
     @Override
     public void assertStaysWaiting(Commit commit) {
         RealCommit real = (RealCommit) commit;
-        // Whatever stands in the WAL now has been confirmed twice over by whoever streams, and the client is still
-        // not told.
+        // Verify twice that every streaming standby has confirmed all current WAL, and that the client still has no
+        // acknowledgement.
         for (int i = 0; i < 2; i++) {
             Lsn end = real.end();
             servers.await(
@@ -62,7 +62,7 @@ public record RealServers(TestServers servers, WaitingClients clients) implement
         assertThat(real.isAcknowledged()).isFalse();
     }
 
-    /** Whoever flushes by himself stands still, until the server is ended. */
+    /** Stops all background processes that would flush WAL, until the server is killed, and then writes a record. */
     @Override
     public void writeWithoutFlush(int index) {
         TestServer primary = servers.node(index);
@@ -102,7 +102,7 @@ public record RealServers(TestServers servers, WaitingClients clients) implement
         clients.close();
     }
 
-    /** A commit by a session of an application. */
+    /** A commit by an application session. */
     private record RealCommit(TestServer primary, WaitingClients.Client client) implements Commit {
         @Override
         public boolean isAcknowledged() {

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A server that answers and does not let the agent in, or not as usual. It lives: what is refused is no silence. */
+/**
+ * Tests a server that responds but rejects the agent's usual login. Such a server is alive and must not be treated as
+ * unresponsive.
+ */
 class RefusalIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ROLE = "quorate_agent";
@@ -86,11 +89,11 @@ class RefusalIT {
             dba.execute("ALTER ROLE postgres LOGIN");
             servers.await(
                     () -> {
-                        // It opens a session, as the upkeep does every few seconds.
+                        // A reload opens a new session, as the repair task does every few seconds.
                         a.done(a.server().reload(LIMIT));
                         return a.server().problems().isEmpty();
                     },
-                    () -> "cured: " + a.server().problems());
+                    () -> "the problems are cleared: " + a.server().problems());
         }
         a.executeIn("appdb", "ALTER DATABASE postgres ALLOW_CONNECTIONS false");
 
@@ -108,7 +111,7 @@ class RefusalIT {
             requireNamed("role \"postgres\" does not exist (SQLSTATE 28000)", "postgres.superuser");
             statement.execute("ALTER ROLE somebody RENAME TO postgres");
 
-            // ALTER DATABASE waits for those who go.
+            // ALTER DATABASE waits for the terminated sessions to exit.
             statement.execute("DO $$ BEGIN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity"
                     + " WHERE datname = 'postgres'; ALTER DATABASE postgres RENAME TO management; END $$");
 
@@ -132,15 +135,17 @@ class RefusalIT {
         }
     }
 
-    /** Looks, operations and a fresh agent find their way, and people are told. */
+    /**
+     * Asserts that observations, operations and a restarted agent still work, and that the problem is reported with its
+     * hint.
+     */
     private void requireNamed(String words, String remedy) {
         a.done(a.server().keepSlots(Set.of(b.settings().node()), LIMIT));
         servers.await(
                 () -> a.server().observe().process() == ServerProcess.PRIMARY
                         && a.server().problems().stream()
                                 .anyMatch(text -> text.contains(words) && text.contains(remedy)),
-                () -> words + " is named: " + a.server().problems() + " "
-                        + a.server().observe());
+                () -> words + " is reported: " + a.server().problems() + " " + a.server().observe());
         a.restartAgent();
         assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
         a.done(a.server().admitClients(LIMIT));
@@ -171,7 +176,7 @@ class RefusalIT {
             a.done(a.server().keepSlots(Set.of(b.settings().node()), LIMIT));
             assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
             assertThat(a.failed(a.server().applySync(new Epoch(2), SyncSet.BLOCKED, LIMIT)))
-                    .as("only a new session proves what is in force")
+                    .as("only a new session can confirm the setting in effect")
                     .contains("SQLSTATE 53300");
 
             List<Long> backends = taken.otherBackends();
@@ -185,7 +190,7 @@ class RefusalIT {
             backends.forEach(pid -> StandInServer.signal("-CONT", pid));
             servers.await(
                     () -> a.server().observe().process() == ServerProcess.PRIMARY,
-                    () -> "goes on: " + a.server().observe());
+                    () -> "responds again: " + a.server().observe());
             assertThat(taken.areOpen()).isTrue();
         }
     }
@@ -202,7 +207,7 @@ class RefusalIT {
                     () -> a.server().observe().process() == ServerProcess.UNRESPONSIVE,
                     () -> "hangs: " + a.server().observe());
             hung.forEach(pid -> StandInServer.signal("-CONT", pid));
-            // The sessions that the agent has given up make room, for others.
+            // The sessions that the agent has abandoned free their connection slots, which other clients then take.
             servers.await(taken::areAlone, () -> "the agent's sessions end");
             taken.takeWhatIsFree(a);
             taken.takeSenders(a, TestServers.REPLICATION_PASSWORD);
@@ -225,7 +230,7 @@ class RefusalIT {
         servers.await(() -> a.server().observe().process() == ServerProcess.PRIMARY, () -> "a is seen again");
     }
 
-    /** As the server's own user, who may lower the limit and raise it again. */
+    /** Sets the process limit as the server's own user, who may lower the soft limit and raise it again. */
     private void limitProcesses(long pid, String limit) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(a.account().commandPrefix());
         command.addAll(List.of("prlimit", "--pid", Long.toString(pid), "--nproc=" + limit + ":"));
@@ -315,7 +320,7 @@ class RefusalIT {
                 ServerSession onB = b.openSession()) {
             dba.execute("ALTER ROLE postgres NOLOGIN; ALTER ROLE " + ROLE + " NOLOGIN");
             servers.await(
-                    () -> isTrue(onB, "SELECT every(NOT rolcanlogin) FROM pg_roles WHERE rolsuper"), () -> "so on b");
+                    () -> isTrue(onB, "SELECT every(NOT rolcanlogin) FROM pg_roles WHERE rolsuper"), () -> "the change has reached b");
             b.done(b.server().stopFast(LIMIT));
 
             assertThat(b.failed(b.server().startFenced(LIMIT))).contains("not permitted to log in (SQLSTATE 28000)");
@@ -335,10 +340,10 @@ class RefusalIT {
                 () -> "b is seen again: " + b.server().observe());
         assertThat(b.look().admitsClients()).isFalse();
         assertThat(a.look().replication().standbys())
-                .as("as a copy it counts for nobody")
+                .as("the standby streams without counting as synchronous")
                 .isEmpty();
         b.done(b.server().follow(a.asUpstream(), LIMIT));
-        servers.await(() -> !a.look().replication().standbys().isEmpty(), () -> "b counts: " + a.look());
+        servers.await(() -> !a.look().replication().standbys().isEmpty(), () -> "b is listed as a standby: " + a.look());
     }
 
     @Tag("slow")
@@ -383,7 +388,7 @@ class RefusalIT {
         assertThat(a.look().process()).isEqualTo(ServerProcess.PRIMARY);
         try (ServerSession dba = a.openSession()) {
             dba.execute("ALTER ROLE postgres NOLOGIN; ALTER ROLE " + ROLE + " NOLOGIN");
-            assertThat(a.look().process()).as("by the session that it has").isEqualTo(ServerProcess.PRIMARY);
+            assertThat(a.look().process()).as("observed through the existing session").isEqualTo(ServerProcess.PRIMARY);
 
             a.restartAgent();
 

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Stands between a program and a server, and lets nothing pass any more after so many bytes from the server. */
+/** Relays TCP traffic between a program and a server, and stalls after a given number of bytes from the server. */
 public final class StallingRelay implements AutoCloseable {
     private final ServerSocket listener;
     private final int target;
@@ -79,7 +79,7 @@ public final class StallingRelay implements AutoCloseable {
         thread.start();
     }
 
-    /** Ends with an exception when its sockets are closed. */
+    /** A relay task, which exits with an exception when its sockets are closed. */
     @FunctionalInterface
     private interface Relaying {
         void run() throws IOException;

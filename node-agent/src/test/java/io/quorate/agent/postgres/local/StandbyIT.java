@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** From an empty disk to a primary with a standby, and over to the standby. */
+/** Tests the path from an empty disk to a primary with a standby, and a takeover by the standby. */
 class StandbyIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -66,7 +66,7 @@ class StandbyIT {
         assertThat(primary.admitsClients()).isTrue();
     }
 
-    /** It may have asked for a receiver that is about to appear. */
+    /** The startup process may have requested a WAL receiver that has not started yet. */
     @Test
     void no_position_is_told_at_once_while_the_startup_process_still_waits_for_a_stream() throws Exception {
         servers.makePrimary(a);
@@ -163,7 +163,7 @@ class StandbyIT {
         }
     }
 
-    /** All that the primary has flushed is on the standby's disk. */
+    /** Waits until all WAL that the primary has flushed is on the standby's disk. */
     private WalPosition awaitReceived() {
         WalPosition end = a.look().position().orElseThrow();
         servers.await(

@@ -10,9 +10,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * A backend that was stopped while it held the lock under which WAL gets onto the disk: nobody's commit ends, as on a disk that is
- * frozen. With {@code commit_delay} a backend sleeps under that lock for nearly all of its time; one that was met outside of it
- * goes on, and is stopped again, also if it was met under another lock: without the list of transactions, say, nobody can even read.
+ * Simulates a frozen disk by suspending a backend while it holds the WAL write lock, so that no commit completes.
+ *
+ * <p>With {@code commit_delay}, a backend spends nearly all of its time asleep under that lock. A backend that is
+ * suspended outside that lock is resumed and suspended again. The same applies if it holds another lock: the lock on
+ * the list of transactions, for example, would block even reads.
  */
 final class StoppedFlush implements AutoCloseable {
     private static final Duration COMMIT_LIMIT = Duration.ofSeconds(1);
@@ -47,7 +49,7 @@ final class StoppedFlush implements AutoCloseable {
             flush.goOn();
         }
         flush.close();
-        throw new AssertionError("no flush was met in " + ATTEMPTS + " attempts\n" + primary.endOfLog());
+        throw new AssertionError("could not suspend the backend during a flush in " + ATTEMPTS + " attempts\n" + primary.endOfLog());
     }
 
     private void commit() {
@@ -55,7 +57,7 @@ final class StoppedFlush implements AutoCloseable {
             session.execute(
                     "DO $$ BEGIN LOOP PERFORM pg_logical_emit_message(true, 'test', 'busy'); COMMIT; END LOOP; END $$");
         } catch (SQLException ended) {
-            // By the test, or with the server.
+            // The test terminated the session, or the server stopped.
             session.close();
         }
     }
@@ -70,7 +72,7 @@ final class StoppedFlush implements AutoCloseable {
         }
     }
 
-    /** Whether others can read, and see that a commit waits for the flush. */
+    /** Returns true if other sessions can still read and can see a commit that waits for the flush. */
     private boolean isWaitedForAlone() {
         try (ServerSession reader = open()) {
             return Boolean.parseBoolean(
@@ -90,7 +92,7 @@ final class StoppedFlush implements AutoCloseable {
         StandInServer.signal("-CONT", backend);
     }
 
-    /** Whatever the server has become. */
+    /** Resumes and terminates the backend, whatever state the server is in by now. */
     @Override
     public void close() {
         if (StandInServer.isLiving(backend)) {

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a change of the list is proven by on a real server, what is done again after a restart of the agent, and the promise. */
+/**
+ * Tests on a real server how a change of the synchronous standby list is confirmed, which steps are repeated after an
+ * agent restart, and how the promise is kept.
+ */
 class SyncProofIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Duration TOO_SHORT = Duration.ofSeconds(3);
@@ -47,7 +50,7 @@ class SyncProofIT {
         String proven = awaitWalsender(before);
 
         apply(onlyB());
-        assertThat(awaitWalsender("")).as("proven already").isEqualTo(proven);
+        assertThat(awaitWalsender("")).as("already confirmed").isEqualTo(proven);
 
         a.restartAgent();
         apply(onlyB());
@@ -101,7 +104,7 @@ class SyncProofIT {
                     .isLessThan(position);
             long before = client.acknowledged();
             b.done(b.server().follow(a.asUpstream(), LIMIT));
-            servers.await(() -> client.acknowledged() > before, () -> "it goes on: " + client);
+            servers.await(() -> client.acknowledged() > before, () -> "commits resume: " + client);
         }
     }
 
@@ -166,7 +169,7 @@ class SyncProofIT {
                 .get(0);
     }
 
-    /** The process that streams to node-b, when it is another than that. */
+    /** Waits until a walsender other than {@code former} streams to node-b, and returns its PID. */
     private String awaitWalsender(String former) {
         String query = "SELECT pid::text FROM pg_stat_replication WHERE state = 'streaming'";
         servers.await(

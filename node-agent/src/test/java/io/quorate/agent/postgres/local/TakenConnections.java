@@ -9,7 +9,10 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Idle sessions of an application that works as a superuser: as many as the server lets in, those that are kept for superusers as well. */
+/**
+ * Occupies all connection slots of a server with idle application sessions. If the application is a superuser, this
+ * includes the slots reserved for superusers.
+ */
 public final class TakenConnections implements AutoCloseable {
     private static final String NO_CONNECTION_IS_FREE = "53300";
     private static final int VALIDATION_SECONDS = 10;
@@ -18,7 +21,11 @@ public final class TakenConnections implements AutoCloseable {
 
     private TakenConnections() {}
 
-    /** @param primary where the application's role is made a superuser */
+    /**
+     * Occupies all connection slots, including those reserved for superusers.
+     *
+     * @param primary the server on which the application role is made a superuser
+     */
     static TakenConnections ofAll(TestServer server, TestServer primary) throws SQLException, IOException {
         primary.execute("ALTER ROLE app SUPERUSER");
         TakenConnections taken = new TakenConnections();
@@ -26,14 +33,14 @@ public final class TakenConnections implements AutoCloseable {
         return taken;
     }
 
-    /** Those that are not kept for superusers. */
+    /** Occupies the connection slots that are not reserved for superusers. */
     public static TakenConnections ofClients(TestServer server) throws SQLException, IOException {
         TakenConnections taken = new TakenConnections();
         taken.takeWhatIsFree(server);
         return taken;
     }
 
-    /** Again, after others have left. */
+    /** Occupies all free connection slots. Call it again after other sessions have disconnected. */
     void takeWhatIsFree(TestServer server) throws SQLException, IOException {
         while (true) {
             try {
@@ -49,7 +56,7 @@ public final class TakenConnections implements AutoCloseable {
         }
     }
 
-    /** The same, and of those for replication, too. */
+    /** Occupies all connection slots and all replication connections. */
     static TakenConnections ofEveryKind(TestServer primary, String replicationPassword)
             throws SQLException, IOException {
         TakenConnections taken = ofAll(primary, primary);
@@ -74,7 +81,7 @@ public final class TakenConnections implements AutoCloseable {
         }
     }
 
-    /** The process numbers of all sessions but this one. */
+    /** Returns the PIDs of all client backends except the one that runs the query. */
     List<Long> otherBackends() throws SQLException {
         List<Long> pids = new ArrayList<>();
         try (Statement statement = connections.get(0).createStatement();
@@ -87,7 +94,7 @@ public final class TakenConnections implements AutoCloseable {
         return pids;
     }
 
-    /** Whether no agent has a session. */
+    /** Returns true if no agent has a session. */
     boolean areAlone() {
         try (Statement statement = connections.get(0).createStatement();
                 ResultSet result = statement.executeQuery(

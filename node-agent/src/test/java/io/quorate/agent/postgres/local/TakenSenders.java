@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Holds every connection for replication that a primary has to give, as ten pg_receivewal would. */
+/** Occupies all replication connections of a primary, as ten pg_receivewal processes would. */
 public final class TakenSenders implements AutoCloseable {
     private static final String ALL_TAKEN = "53300";
     private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -19,12 +19,16 @@ public final class TakenSenders implements AutoCloseable {
 
     private TakenSenders() {}
 
-    /** @param node whose replication role and password are used */
+    /**
+     * Occupies all replication connections of the primary.
+     *
+     * @param node the node whose replication role and password are used
+     */
     public static TakenSenders of(TestServer node, TestServer primary) throws SQLException {
         return of(node, primary, MOST);
     }
 
-    /** So many of them at most. */
+    /** Occupies at most {@code most} replication connections of the primary. */
     public static TakenSenders of(TestServer node, TestServer primary, int most) throws SQLException {
         ServerContext on = ServerContext.of(node.settings(), node.account(), node.processes());
         TakenSenders taken = new TakenSenders();

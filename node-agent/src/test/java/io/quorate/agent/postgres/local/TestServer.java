@@ -45,7 +45,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** One node's server in a test: the adapter under test, and ways around it (SQL, programs by hand, files). */
+/**
+ * The PostgreSQL server of one node in a test. Provides the adapter under test and direct access that bypasses it (SQL,
+ * PostgreSQL programs, files).
+ */
 public final class TestServer {
     private static final Duration SQL_LIMIT = Duration.ofSeconds(30);
     private static final int LOG_TAIL = 4000;
@@ -89,7 +92,7 @@ public final class TestServer {
         return new LocalUpgrade(server.context());
     }
 
-    /** See {@link TestServers#look}. */
+    /** Observes the server, and retries if it answers late. See {@link TestServers#look}. */
     public ServerObservation look() {
         return TestServers.look(server);
     }
@@ -106,17 +109,17 @@ public final class TestServer {
         return processes;
     }
 
-    /** This node, as another one connects to it. */
+    /** Returns this node as an upstream that other nodes can connect to. */
     public Upstream asUpstream() {
         return asUpstreamAt(settings.port());
     }
 
-    /** The same through a relay on this host. */
+    /** Returns this node as an upstream that is reached through a relay on the given local port. */
     public Upstream asUpstreamAt(int port) {
         return new Upstream(settings.node(), settings.host(), port, epoch());
     }
 
-    /** Of the last primacy that this server belonged to. */
+    /** Returns the epoch of the last primary that this server followed or was. */
     public Epoch epoch() {
         try {
             return EpochSetting.lastIn(files.epoch());
@@ -125,26 +128,26 @@ public final class TestServer {
         }
     }
 
-    /** A fresh adapter, as after a restart of the agent; the server goes on. */
+    /** Replaces the adapter, as an agent restart would. The server keeps running. */
     public LocalPostgresServer restartAgent() {
         server.close();
         server = new LocalPostgresServer(settings, account, processes, ownData());
         return server;
     }
 
-    /** As the superuser over the private socket, as an agent opens it. */
+    /** Opens a superuser session over the private socket, as the agent does. */
     public ServerSession openSession() throws SQLException {
         return new ServerSessions(settings, files, new Problems()).open(Deadline.in(SQL_LIMIT));
     }
 
-    /** The same, for an agent that is going to be lost at a boundary between two steps. */
+    /** Restarts the agent with a hook that can simulate an agent crash between two steps. */
     public LocalPostgresServer restartAgent(UnfinishedRejoin.Hook hook) {
         server.close();
         server = new LocalPostgresServer(settings, account, processes, ownData(), hook);
         return server;
     }
 
-    /** The same, with another quota for the WAL that rewinds discard, or other programs. */
+    /** Restarts the agent with a different quota for WAL that rewinds discard, or with different binaries. */
     public LocalPostgresServer restartAgent(long divergentWalQuota, Path binaries) {
         server.close();
         ServerConfig changed = new ServerConfig(
@@ -170,7 +173,7 @@ public final class TestServer {
         return server;
     }
 
-    /** Restarts the agent with other limits for a server that is late. */
+    /** Restarts the agent with different response timeouts. */
     public LocalPostgresServer restartAgent(ResponseTimeouts timeouts) {
         server.close();
         ServerConfig changed = new ServerConfig(
@@ -196,17 +199,20 @@ public final class TestServer {
         return server;
     }
 
-    /** Which life of the data directory this is, as a fresh agent tells it. */
+    /** Returns the incarnation of the data directory, as a newly started agent would report it. */
     public Optional<String> incarnation() {
         return ServerContext.of(settings, account, processes).incarnation().read();
     }
 
-    /** The processes that change the data directory for an agent, whether it lives or not. */
+    /**
+     * Returns the PIDs of the programs that modify the data directory for an agent, whether or not that agent still
+     * runs.
+     */
     public List<Long> programs() {
         return new LeftOverPrograms(files.data()).all();
     }
 
-    /** The first column of every row, as the superuser over the private socket. */
+    /** Runs a query as the superuser over the private socket and returns the first column of every row. */
     public List<String> query(String sql) {
         return queryIn(UpstreamConfig.DATABASE, sql);
     }
@@ -221,7 +227,7 @@ public final class TestServer {
         }
     }
 
-    /** What it has promised cannot be read any more. */
+    /** Corrupts the promise file so that it cannot be read. */
     void garblePromise() {
         try {
             Files.writeString(files.promise(), "");
@@ -230,7 +236,7 @@ public final class TestServer {
         }
     }
 
-    /** Statements without a result, as the superuser over the private socket. */
+    /** Runs statements without a result as the superuser over the private socket. */
     public void execute(String sql) {
         executeIn(UpstreamConfig.DATABASE, sql);
     }
@@ -245,12 +251,12 @@ public final class TestServer {
         }
     }
 
-    /** A session of an application: by TCP, with the application's role and password. */
+    /** Opens a TCP connection with the application's role and password. */
     public Connection connectAsApplication() throws SQLException, IOException {
         return connectAsApplication("");
     }
 
-    /** The same with further properties of the connection, each behind an ampersand. */
+    /** Opens an application connection with additional properties, each preceded by an ampersand. */
     public Connection connectAsApplication(String properties) throws SQLException, IOException {
         String password = Files.readString(settings.secrets().resolve("application.password"))
                 .strip();
@@ -261,7 +267,7 @@ public final class TestServer {
                 password);
     }
 
-    /** The first column of every row, as the application. */
+    /** Runs a query as the application and returns the first column of every row. */
     public List<String> queryAsApplication(String sql) throws SQLException, IOException {
         try (Connection connection = connectAsApplication();
                 Statement statement = connection.createStatement();
@@ -274,12 +280,12 @@ public final class TestServer {
         }
     }
 
-    /** A program of PostgreSQL, as a person at the machine would run it. */
+    /** Runs a PostgreSQL program as an operator on the machine would. */
     public ProgramRun byHand(String tool, String... arguments) {
         return byHand(Map.of(), tool, arguments);
     }
 
-    /** By somebody whose shell has these variables. */
+    /** Runs a PostgreSQL program as an operator with the given environment variables would. */
     public ProgramRun byHand(Map<String, String> environment, String tool, String... arguments) {
         List<String> command = new ArrayList<>(account.commandPrefix());
         command.add(settings.binaries().resolve(tool).toString());
@@ -299,7 +305,7 @@ public final class TestServer {
         return log.substring(Math.max(0, log.length() - LOG_TAIL));
     }
 
-    /** Empty while the server has not been started. */
+    /** Returns the server log, which is empty until the server has been started. */
     public String log() {
         try {
             byte[] bytes = Files.exists(files.log()) ? Files.readAllBytes(files.log()) : new byte[0];
@@ -313,7 +319,7 @@ public final class TestServer {
         return settings.data().resolve(name);
     }
 
-    /** The value of an operation that must have succeeded; else the assertion fails with the reason and the server's log. */
+    /** Returns the value of a successful operation. Otherwise fails the test with the reason and the server log. */
     public <T> T done(ActionResult<T> result) {
         if (result instanceof ActionResult.Done<T> done) {
             return done.value();
@@ -321,7 +327,7 @@ public final class TestServer {
         throw new AssertionError(settings.node() + ": " + result + "\n" + endOfLog());
     }
 
-    /** The reason of an operation that must have failed. */
+    /** Asserts that the operation failed and returns the reason. */
     public String failed(ActionResult<?> result) {
         assertThat(result).isInstanceOf(ActionResult.Failed.class);
         return ((ActionResult.Failed<?>) result).reason();

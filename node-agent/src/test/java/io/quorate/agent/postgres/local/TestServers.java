@@ -39,26 +39,29 @@ import org.awaitility.pollinterval.IterativePollInterval;
 import org.awaitility.pollinterval.PollInterval;
 
 /**
- * Real PostgreSQL servers for tests: nodes {@code node-a}, {@code node-b}, ... with free ports, directories of their own below a
- * short temporary path, and one set of passwords. Nothing is initialised or started until a test does so. Closing ends every
- * process of these data directories and removes them, with their shared memory.
+ * Provides real PostgreSQL servers for tests. The nodes {@code node-a}, {@code node-b} and so on have free ports, their
+ * own directories below a short temporary path, and shared passwords. Nothing is initialized or started until a test
+ * does so. Closing kills all processes of these data directories and removes the directories and their shared memory.
  */
 public final class TestServers implements AutoCloseable {
-    /** Generous, because the machine may be busy with other tests. */
+    /** The timeout is generous because the machine may be busy with other tests. */
     public static final Duration OPERATION_LIMIT = Duration.ofSeconds(60);
 
-    /** With characters that have a meaning in URIs and files, and one that is no ASCII. */
+    /** The password contains characters that are special in URIs and files, and one non-ASCII character. */
     public static final String REPLICATION_PASSWORD = "r3plication:s3cret\\w\u00f6rd";
 
-    /** Each takes about a second when there is no answer. */
+    /** Each attempt takes about a second if the server does not answer. */
     private static final int MOST_LOOKS = 20;
 
     private static final Path MEMORY = Path.of("/dev/shm");
 
-    /** For several tests side by side, with three servers each. */
+    /** The free space needed for several parallel tests with three servers each. */
     private static final long ROOM = 4L << 30;
 
-    /** Many a look makes a session, and one after the other they would keep a processor from what is waited for. */
+    /**
+     * The interval grows because many polls open a session, and constant polling would take CPU time from the awaited
+     * work.
+     */
     private static final PollInterval EVER_MORE_RARELY = IterativePollInterval.iterative(
             last -> Duration.ofMillis(Math.min(200, last.toMillis() * 3 / 2)), Duration.ofMillis(20));
 
@@ -73,12 +76,17 @@ public final class TestServers implements AutoCloseable {
         this.servers = List.copyOf(servers);
     }
 
-    /** @throws IllegalStateException saying what to install, if PostgreSQL (or setpriv, for tests run by root) is missing */
+    /**
+     * Creates the given number of nodes.
+     *
+     * @throws IllegalStateException if PostgreSQL (or setpriv, for tests run by root) is missing. The message says what
+     *     to install.
+     */
     public static TestServers create(int count) throws IOException {
         return create(count, false);
     }
 
-    /** The same with a certificate for each. */
+    /** Creates the given number of nodes, each with a TLS certificate. */
     public static TestServers encrypted(int count) throws IOException {
         return create(count, true);
     }
@@ -99,13 +107,16 @@ public final class TestServers implements AutoCloseable {
         return new TestServers(root, servers);
     }
 
-    /** In memory, if there is room: else most of the time goes into waiting for a disk, and no test here takes one's power away. */
+    /**
+     * Creates the root directory, in memory if there is enough space. On a disk, most of the time is spent on I/O, and
+     * none of these tests simulates a power loss.
+     */
     static Path newRoot() throws IOException {
         boolean hasRoom = Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() > ROOM;
         return hasRoom ? Files.createTempDirectory(MEMORY, "q") : Files.createTempDirectory("q");
     }
 
-    /** node-a is a primary that serves clients, and the others stream from it. */
+    /** Creates nodes of which node-a is a primary that serves clients and the others stream from it. */
     static TestServers replicating(int count) throws IOException {
         TestServers made = create(count);
         made.makePrimary(made.node(0));
@@ -113,17 +124,20 @@ public final class TestServers implements AutoCloseable {
         return made;
     }
 
-    /** 0 is node-a. */
+    /** Returns the node with the given index, where 0 is node-a. */
     public TestServer node(int index) {
         return servers.get(index);
     }
 
-    /** Holds the directories of all nodes. */
+    /** Returns the directory that contains the directories of all nodes. */
     public Path root() {
         return root;
     }
 
-    /** An empty node gets data; that of each further one is another database system's. */
+    /**
+     * Initializes the data directory of an empty node. Each node initialized this way gets a different system
+     * identifier.
+     */
     public void initialise(TestServer node) {
         try {
             if (hasInitialData) {
@@ -137,7 +151,7 @@ public final class TestServers implements AutoCloseable {
         }
     }
 
-    /** An empty node becomes a primary that serves clients, on timeline 2, with a slot for every other node. */
+    /** Makes an empty node a primary on timeline 2 that serves clients and has a slot for every other node. */
     public void makePrimary(TestServer node) {
         initialise(node);
         node.done(node.server().startFenced(OPERATION_LIMIT));
@@ -145,8 +159,8 @@ public final class TestServers implements AutoCloseable {
     }
 
     /**
-     * The server runs fenced; it becomes a primary that serves clients, with a slot for every other node and waiting for none of them.
-     * Its epoch has the timeline's number.
+     * Promotes a running, fenced server to a primary that serves clients. The primary has a slot for every other node
+     * and no synchronous standby. Its epoch equals the timeline number.
      */
     public Promoted promote(TestServer node, long timeline) {
         Promoted promoted = node.done(node.server()
@@ -161,13 +175,13 @@ public final class TestServers implements AutoCloseable {
         return promoted;
     }
 
-    /** Clones the primary into the node, and returns when it streams. */
+    /** Clones the primary to the node and waits until the node streams. */
     public void makeStandby(TestServer node, TestServer primary) {
         node.done(node.server().cloneFrom(primary.asUpstream(), OPERATION_LIMIT));
         startStandby(node, primary);
     }
 
-    /** Starts the node's server behind the fence and returns when it streams from the primary. */
+    /** Starts the node's server fenced and waits until it streams from the primary. */
     public void startStandby(TestServer node, TestServer primary) {
         node.done(node.server().startFenced(OPERATION_LIMIT));
         node.done(node.server().follow(primary.asUpstream(), OPERATION_LIMIT));
@@ -176,7 +190,7 @@ public final class TestServers implements AutoCloseable {
                 () -> node.settings().node() + " streams: " + node.server().observe());
     }
 
-    /** What the server shows when it answers: on a busy machine not every look ends in time. */
+    /** Observes the server, and retries if it answers late, which can happen on a busy machine. */
     public static ServerObservation look(PostgresServer server) {
         ServerObservation seen = server.observe();
         for (int i = 0; isLate(seen) && i < MOST_LOOKS; i++) {
@@ -191,7 +205,7 @@ public final class TestServers implements AutoCloseable {
                 || seen.process() == ServerProcess.SLOW_STANDBY;
     }
 
-    /** Waits until it holds, up to a minute; then fails with the description and the servers' logs. */
+    /** Waits up to a minute for the condition, and otherwise fails with the description and the server logs. */
     public void await(BooleanSupplier condition, Supplier<String> description) {
         try {
             Awaitility.await()
@@ -203,7 +217,7 @@ public final class TestServers implements AutoCloseable {
         }
     }
 
-    /** For messages of tests that fail: the end of every server's log. */
+    /** Returns the logs of all servers for a failure message. */
     public String logs() {
         StringBuilder text = new StringBuilder();
         servers.forEach(server -> text.append("\n== ")
@@ -265,7 +279,10 @@ public final class TestServers implements AutoCloseable {
         return file;
     }
 
-    /** PostgreSQL refuses to run as root; tests that do so start it as another user. */
+    /**
+     * Returns the account that runs the servers. PostgreSQL refuses to run as root, so tests that run as root start it
+     * as another user.
+     */
     private static ServerAccount account() {
         if (!isRoot()) {
             return ServerAccount.ofAgent();
@@ -283,7 +300,7 @@ public final class TestServers implements AutoCloseable {
         return "root".equals(System.getProperty("user.name"));
     }
 
-    /** One that the server may write to. */
+    /** Creates a directory that the server can write to. */
     public static void makeDirectory(Path directory) throws IOException {
         giveToServerUser(Files.createDirectory(directory));
     }

@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The tests have hundreds of servers. If each left its shared memory, no PostgreSQL would start on the machine after a few runs. */
+/**
+ * The tests start hundreds of servers. If each leaked its shared memory, PostgreSQL could no longer start on the
+ * machine after a few runs.
+ */
 class TestServersIT {
     @Test
     void a_frozen_server_leaves_neither_its_segment_nor_files_in_shared_memory() throws IOException {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Why numbers of timelines are reserved, and that the reservation holds. */
+/** Shows why timeline numbers are reserved, and tests that the reservation is enforced. */
 class TimelineIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -114,7 +114,7 @@ class TimelineIT {
         servers.promote(b, 4);
     }
 
-    /** As a promotion goes when nobody has agreed on its number. */
+    /** Promotes the node as plain PostgreSQL does, without an agreed timeline number. */
     private static void promoteWithoutReservation(TestServer node) throws IOException {
         StandingFence fence = new StandingFence(node.settings().data());
         fence.lower();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A standby that goes over to a new primary's timeline, and is cut off while it does. */
+/** Tests a standby that is interrupted while it switches to the timeline of a new primary. */
 class TimelineSwitchIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final int PAGE = 8192;
@@ -33,7 +33,10 @@ class TimelineSwitchIT {
     private TestServer c;
     private WalPosition reached;
 
-    /** b and c have the same WAL up to its end on timeline 2; b is primary on timeline 3, of which c knows nothing. */
+    /**
+     * Sets up b and c with the same WAL up to the end of timeline 2. Node b is the primary on timeline 3, which c does
+     * not know yet.
+     */
     @BeforeEach
     void create() throws IOException {
         servers = TestServers.replicating(3);
@@ -41,7 +44,7 @@ class TimelineSwitchIT {
         b = servers.node(1);
         c = servers.node(2);
         a.execute("CREATE TABLE kept AS SELECT generate_series(1, 10000) AS id");
-        // Recovery begins behind the first page of its segment.
+        // This makes recovery start after the first page of its segment.
         a.execute("CHECKPOINT");
         a.execute("INSERT INTO kept SELECT generate_series(1, 10000)");
         a.done(a.server().stopFast(LIMIT));
@@ -55,7 +58,10 @@ class TimelineSwitchIT {
         servers.close();
     }
 
-    /** The receiver has brought the history and one page of the segment that timeline 3 begins in. */
+    /**
+     * Simulates a WAL receiver that has fetched the history file and one page of the segment in which timeline 3
+     * begins.
+     */
     private Path beginTimeline3() throws IOException {
         Path theirs = b.settings().data().resolve("pg_wal");
         String history = TimelineHistory.fileName(new Timeline(3));
@@ -70,7 +76,10 @@ class TimelineSwitchIT {
         return begun;
     }
 
-    /** As a whole, and readable: a server that runs looks for it ten times a second. */
+    /**
+     * Installs a WAL file atomically and with the right owner, because a running server checks for it ten times a
+     * second.
+     */
     private Path put(String name, byte[] content) throws IOException {
         Path file = c.settings().data().resolve("pg_wal").resolve(name);
         Path made = Files.write(servers.root().resolve(name), content);

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A session in a call that PostgreSQL cannot interrupt: told to end, it goes on, and everything that waits for it would wait for ever. */
+/**
+ * Tests sessions that are stuck in a call that PostgreSQL cannot interrupt. Such a session ignores termination
+ * requests, so anything that waits for it would wait forever.
+ */
 class UnendingSessionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The reason of a failed start is known wherever PostgreSQL logs, and in any language. */
+/** Tests that the cause of a failed start is determined wherever PostgreSQL logs, and in any language. */
 class UnheardStartIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ELSEWHERE = "logging_collector = on\nlog_destination = csvlog\n";
@@ -56,7 +56,7 @@ class UnheardStartIT {
         speakGerman();
         Files.writeString(a.settings().userConfig(), "lc_messages = 'de_DE.UTF-8'\n");
         a.done(a.server().startFenced(LIMIT));
-        assumeTrue(a.log().contains("Datenbanksystem"), "this PostgreSQL knows no German");
+        assumeTrue(a.log().contains("Datenbanksystem"), "this PostgreSQL has no German translation");
         a.done(a.server().stopFast(LIMIT));
         breakSlot();
 
@@ -85,7 +85,7 @@ class UnheardStartIT {
                                 .isTrue());
     }
 
-    /** PostgreSQL does not start with a slot whose state it cannot read. */
+    /** Creates a replication slot with unreadable state, which prevents PostgreSQL from starting. */
     private void breakSlot() throws IOException {
         Path slot = Files.createDirectory(a.dataFile("pg_replslot/broken"));
         Files.write(slot.resolve("state"), new byte[200]);
@@ -94,7 +94,7 @@ class UnheardStartIT {
         Files.setAttribute(slot.resolve("state"), "posix:owner", owner);
     }
 
-    /** PostgreSQL's programs find the language in a directory of this test. */
+    /** Makes PostgreSQL's programs use a German locale from a directory of this test. */
     private void speakGerman() throws IOException, InterruptedException {
         Path languages = Files.createDirectory(servers.root().resolve("languages"));
         ProgramRun made = new Programs()

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Files of users, and those that a loss of power left, as PostgreSQL takes them. */
+/** Tests how PostgreSQL handles the user's files, and files left by a power failure. */
 class UserFilesIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String COMMENT = "# B\u00fcro \u0085\r\n";

@@ -13,14 +13,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
-/** Applications whose commits may have to wait, each with a session and a thread of its own. */
+/** Runs clients whose commits may have to wait, each in its own session and thread. */
 final class WaitingClients implements AutoCloseable {
     private static final Duration END_LIMIT = Duration.ofSeconds(60);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Client> clients = new CopyOnWriteArrayList<>();
 
-    /** Returns at once; the commit goes on. */
+    /** Starts a commit in the background, and returns immediately. */
     Client commit(TestServer primary) {
         try {
             Connection connection = primary.connectAsApplication();
@@ -29,7 +29,7 @@ final class WaitingClients implements AutoCloseable {
             threads.execute(client::run);
             return client;
         } catch (SQLException | IOException e) {
-            throw new AssertionError("no client gets in: " + e.getMessage() + "\n" + primary.endOfLog(), e);
+            throw new AssertionError("could not connect as a client: " + e.getMessage() + "\n" + primary.endOfLog(), e);
         }
     }
 
@@ -41,21 +41,21 @@ final class WaitingClients implements AutoCloseable {
         }
     }
 
-    /** The servers have ended before: no client waits for anything any more. */
+    /** Closes all clients. The servers must already have stopped, so that no client is still waiting. */
     @Override
     public void close() {
         clients.forEach(Client::close);
         threads.shutdown();
         try {
             if (!threads.awaitTermination(END_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-                throw new AssertionError("clients go on to wait: " + clients);
+                throw new AssertionError("clients are still waiting: " + clients);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** One commit. */
+    /** A client that runs one commit. */
     static final class Client {
         private final Connection connection;
         private final String backend;
@@ -79,19 +79,19 @@ final class WaitingClients implements AutoCloseable {
             }
         }
 
-        /** Told that it is done, without a word about standbys. */
+        /** Returns true if the commit was acknowledged without a warning about standbys. */
         boolean isAcknowledged() {
             return told.isDone() && !told.isCompletedExceptionally() && told.join();
         }
 
-        /** Its server has written the commit, and waits for standbys. */
+        /** Returns true if the server has written the commit and is waiting for standbys. */
         boolean isWaiting(TestServer primary) {
             return !told.isDone()
                     && primary.query("SELECT COALESCE(wait_event, '') FROM pg_stat_activity WHERE pid = " + backend)
                             .equals(List.of("SyncRep"));
         }
 
-        /** Others see what it has committed. */
+        /** Returns true if the commit is visible to other sessions on the given server. */
         boolean isSeenOn(TestServer server) {
             return !server.queryIn(
                             server.settings().applicationDatabase(),

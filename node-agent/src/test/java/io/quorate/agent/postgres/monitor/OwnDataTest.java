@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whose data stand in the data directory's place. What a running server of the cluster's tells is tried in FenceIT. */
+/**
+ * Tests how the agent determines who owns the data directory. FenceIT tests the case of a running server of the
+ * cluster.
+ */
 @Timeout(60)
 class OwnDataTest {
     private static final long CLUSTERS = 7_000_000_000_000_000_001L;
@@ -84,7 +87,7 @@ class OwnDataTest {
         assertThat(fence.isMarked()).isFalse();
     }
 
-    /** Its owner starts it between the last look and the fence. */
+    /** The owner starts the server between the last check and the creation of the fence. */
     @Test
     void a_server_that_is_started_in_the_moment_of_an_adoption_keeps_its_data() throws IOException {
         AtomicInteger looks = new AtomicInteger();
@@ -128,7 +131,7 @@ class OwnDataTest {
         assertThat(data(true).look()).as("for the next agent").isPresent();
     }
 
-    /** Somebody wanted a writable server, or fsck has removed it. */
+    /** An operator removed the fence to get a writable server, or fsck removed it. */
     @Test
     void data_that_have_lost_their_fence_stay_the_clusters_wherever_they_are_moved() throws Exception {
         startedHere();
@@ -145,10 +148,10 @@ class OwnDataTest {
         assertThat(OwnData.in(moved, state, false).look()).isEmpty();
 
         incarnation(moved).remove();
-        assertThat(OwnData.in(moved, state, false).look()).as("given back").isPresent();
+        assertThat(OwnData.in(moved, state, false).look()).as("detached").isPresent();
     }
 
-    /** Neither is a stranger's server ended for that, nor a record of the node's own forgotten. */
+    /** In that case the agent neither kills a foreign server nor discards the node's own incarnation record. */
     @Test
     void while_nobody_can_tell_whose_data_these_are_a_server_that_no_agent_has_started_is_left_alone()
             throws Exception {
@@ -169,7 +172,7 @@ class OwnDataTest {
         assertThat(data.areOthers()).as("the node's own, without its fence").isFalse();
     }
 
-    /** Of the same database system. An agent that looked at it has not made it the node's. */
+    /** The backup is of the same database system. Inspecting it does not make it the node's own. */
     @Test
     void a_backup_that_was_restored_in_their_place_without_a_fence_is_left_alone() throws Exception {
         startedHere();
@@ -185,7 +188,7 @@ class OwnDataTest {
         assertThat(data(false).look()).get().asString().contains("has no fence");
     }
 
-    /** The agents of before wrote a record for whatever they saw. */
+    /** Earlier agent versions wrote an incarnation record for any data that they saw. */
     @Test
     void data_that_were_there_before_this_nodes_first_start_are_left_alone_also_with_a_record() throws Exception {
         fence.restore();
@@ -209,7 +212,7 @@ class OwnDataTest {
         assertThat(data(true).areOthers()).as("for the next agent").isTrue();
     }
 
-    /** Its log and its data were removed, and the state directory was kept. */
+    /** The cluster's Raft log and data were removed, but the state directory was kept. */
     @Test
     void the_system_of_a_cluster_that_was_given_up_is_forgotten_when_a_new_one_is_made() throws Exception {
         Files.writeString(state.resolve("system_identifier"), CLUSTERS + "\n");
@@ -221,7 +224,7 @@ class OwnDataTest {
         assertThat(data(false).look()).as("for the next agent").isEmpty();
     }
 
-    /** Such as another cluster's on this machine, named by mistake. */
+    /** For example, another cluster's data directory on this machine was configured by mistake. */
     @Test
     void a_server_behind_a_fence_is_left_alone_where_this_node_has_never_had_data_until_the_log_tells()
             throws Exception {
@@ -246,10 +249,10 @@ class OwnDataTest {
 
         fence.removeForGood();
 
-        assertThat(data(true).look()).as("nobody knows what it is").isPresent();
+        assertThat(data(true).look()).as("its owner cannot be determined").isPresent();
     }
 
-    /** The node was given up, and something else put there. */
+    /** The node was abandoned, and other data was put at its path. */
     @Test
     void after_an_operation_that_was_broken_off_other_data_in_that_place_are_left_alone() throws Exception {
         Files.writeString(state.resolve("unfinished"), "clone from node-b\n");
@@ -258,7 +261,7 @@ class OwnDataTest {
         Files.writeString(state.resolve("unfinished"), "initdb\n");
         assertThat(data(false).areOthers()).as("made by this node").isFalse();
         Files.createFile(server.dataDirectory().resolve("postmaster.opts"));
-        assertThat(data(false).areOthers()).as("used by somebody since").isTrue();
+        assertThat(data(false).areOthers()).as("used by another server since").isTrue();
     }
 
     @Test
@@ -269,7 +272,7 @@ class OwnDataTest {
                 .isEmpty();
     }
 
-    /** As a new agent has it. */
+    /** Returns the ownership check as a new agent creates it. */
     private OwnData data(boolean mayAdopt) {
         return OwnData.in(server.dataDirectory(), state, mayAdopt);
     }

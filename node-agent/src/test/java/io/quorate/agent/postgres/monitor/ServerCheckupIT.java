@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What people watch, asked of real servers. */
+/** Tests the monitoring statistics against real servers. */
 class ServerCheckupIT {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final long SOME_WAL = 1 << 20;

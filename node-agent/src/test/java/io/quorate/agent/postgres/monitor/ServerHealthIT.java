@@ -48,7 +48,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Compares what the health checks report with what a real client gets. Each poll advances the checks' clock, so no test waits for a limit. */
+/**
+ * Compares what the health checks report with what a real client experiences. Each poll advances the clock of the
+ * checks, so that no test has to wait for a timeout.
+ */
 class ServerHealthIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -292,7 +295,7 @@ class ServerHealthIT {
         servers.startStandby(a, b);
     }
 
-    /** Autovacuum cannot undo a simulated age, because the prepared transaction locks the table that has it. */
+    /** Creates a table that a prepared transaction keeps locked, so that autovacuum cannot reset its simulated age. */
     private void lockOldTable() {
         a.execute("ALTER SYSTEM SET max_prepared_transactions = 2");
         a.done(a.server().stopFast(LIMIT));

@@ -54,7 +54,7 @@ class StreamingComplaintTest {
     @Test
     void what_the_receiver_says_again_and_again_is_told_until_it_streams_or_says_no_more() throws IOException {
         assertThat(look(false)).isEmpty();
-        assertThat(look(false)).as("what was said before").isEmpty();
+        assertThat(look(false)).as("older log entries are ignored").isEmpty();
 
         Files.writeString(files.log(), LINE, StandardOpenOption.APPEND);
         assertThat(look(false)).contains("PostgreSQL says: could not connect to the primary server: timeout expired");

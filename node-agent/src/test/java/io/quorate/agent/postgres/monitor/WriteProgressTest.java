@@ -41,7 +41,7 @@ class WriteProgressTest {
         look(Duration.ofMinutes(10), 200, 100);
 
         assertThat(wasProbeDue).isTrue();
-        assertThat(wasStuck).as("nobody has asked for the flush").isFalse();
+        assertThat(wasStuck).as("no probe has requested a flush").isFalse();
     }
 
     @Test
@@ -104,7 +104,7 @@ class WriteProgressTest {
         assertThat(progress.isStuck(now)).isTrue();
     }
 
-    /** Looks as often as the watch does, for this long. */
+    /** Records observations at the usual interval for the given time. */
     private void look(Duration time, long inserted, long flushed) {
         for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(LOOK)) {
             progress.saw(new Lsn(inserted), new Lsn(flushed), now);

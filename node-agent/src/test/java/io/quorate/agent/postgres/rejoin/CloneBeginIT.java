@@ -28,7 +28,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a clone or a rewind needs is looked for while the standby runs: whatever is missing, it goes on with the data that it has. */
+/**
+ * Tests that the requirements of a clone or a rewind are checked while the standby is running, so that it keeps running
+ * with its data if one is not met.
+ */
 class CloneBeginIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -125,7 +128,9 @@ class CloneBeginIT {
         assertThat(sizeOfCopy() - before).as("without the unlogged table").isEqualTo(1010);
     }
 
-    /** In less than a clone gives it. */
+    /**
+     * Returns the estimated size of a clone, and checks that the estimate takes less time than a clone allows for it.
+     */
     private long sizeOfCopy() throws SQLException {
         Instant begun = Instant.now();
         try (ServerSession session = a.openSession()) {
@@ -178,7 +183,7 @@ class CloneBeginIT {
         assertThat(b.server().problems()).singleElement().asString().contains("(with " + wal + ")");
     }
 
-    /** The standby streams on, by the same server. */
+    /** Asserts that the clone is refused, and that the same server process keeps streaming. */
     private void assertRefused(Upstream upstream, String... reasons) {
         ServerObservation before = b.look();
         AtomicBoolean hasBegun = new AtomicBoolean();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a rejoin discards is kept, described and reported. */
+/** Tests that the WAL that a rejoin discards is retained, summarized and reported. */
 @Tag("rewind")
 class DivergentWalIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
@@ -34,7 +34,7 @@ class DivergentWalIT {
     private TestServer a;
     private TestServer b;
 
-    /** a wrote three transactions alone, rolled back one, and crashed; b is the primary. */
+    /** Node a commits three transactions alone, rolls back one, and crashes. Node b becomes the primary. */
     @BeforeEach
     void diverge() throws IOException {
         servers = TestServers.create(2);

@@ -176,7 +176,9 @@ class IncompleteRecordIT {
         awaitRows(standby, "1", "2");
     }
 
-    /** Fails over when the standby has received about this many bytes of one record, and the successor none of it. */
+    /**
+     * Fails over when the standby has received about this many bytes of one record, and the next primary none of it.
+     */
     private void failOverInARecord(int received) throws IOException {
         standby.done(standby.server().cutReceiver(standby.epoch(), LIMIT));
         try (StallingRelay relay = new StallingRelay(former.settings().port(), received)) {

@@ -28,17 +28,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Rewinds, clones and initdbs whose agent, or whose program, is lost half-way. All tests use one pair of servers, which is made anew when
- * one of them has failed: each leaves a primary and a standby behind, in either order.
+ * Tests rewinds, clones and initdb runs whose agent or program is killed midway. All tests share one pair of servers,
+ * which is recreated after a failed test. Each test leaves a primary and a standby, in either order.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InterruptedRejoinIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
-    /** Less than a fresh data directory, more than what is asked before the copy begins. */
+    /** A byte count that is less than a fresh data directory, and more than is transferred before the copy begins. */
     private static final long HALF_A_CLONE = 5 << 20;
 
-    /** Less than one WAL segment, more than the list of the files. */
+    /** A byte count that is less than one WAL segment, and more than the file list. */
     private static final long HALF_A_REWIND = 2 << 20;
 
     private Optional<TestServers> made = Optional.empty();
@@ -209,7 +209,7 @@ class InterruptedRejoinIT {
             lose(node, boundary, server -> server.initialise(LIMIT));
 
             assertUnfinished(node, "initdb");
-            // Left by a cluster that was given up.
+            // This file was left by an abandoned cluster.
             Files.writeString(node.settings().state().resolve("system_identifier"), "7000000000000000001\n");
             node.restartAgent();
             node.done(node.server().initialise(LIMIT));
@@ -240,7 +240,7 @@ class InterruptedRejoinIT {
         }
     }
 
-    /** Returns the program's pid; its agent is replaced. */
+    /** Replaces the agent while its program is running, and returns the program's process ID. */
     private long outlive(TestServer node, long bytes, Rejoining operation) throws Exception {
         LostAgent lost = LostAgent.at(Boundary.PROGRAM_ENDED);
         LocalPostgresServer itsServer = node.restartAgent(lost);
@@ -263,7 +263,7 @@ class InterruptedRejoinIT {
                 primary().epoch());
     }
 
-    /** A look that does not end in time repeats what the one before it has seen. */
+    /** Waits for the expected state, because an observation that does not finish in time repeats the previous one. */
     private static void awaitSeen(TestServer node, DataDirectory expected) {
         Awaitility.await()
                 .atMost(LIMIT)
@@ -278,7 +278,7 @@ class InterruptedRejoinIT {
                 .contains(operation);
     }
 
-    /** With the data that it had, and without what the clone has left. */
+    /** Asserts that the node continues with its previous data, and that the remains of the clone are removed. */
     private void assertGoesOn(TestServer node, String life) {
         awaitSeen(node, DataDirectory.PRESENT);
         assertThat(node.incarnation()).contains(life);
@@ -296,7 +296,7 @@ class InterruptedRejoinIT {
         isPairWhole = true;
     }
 
-    /** The primary writes alone before it crashes, and the standby becomes the primary. Returns the one that was left behind. */
+    /** Lets the primary write alone and crash, and promotes the standby. Returns the former primary. */
     private TestServer diverge() {
         TestServer left = primary();
         TestServer successor = standby();
@@ -326,7 +326,7 @@ class InterruptedRejoinIT {
         return processes.isAlive(pid);
     }
 
-    /** A rewind or a clone. */
+    /** Runs a rewind or a clone. */
     @FunctionalInterface
     private interface Rejoining {
         ActionResult<Void> of(LocalPostgresServer server, Upstream upstream);

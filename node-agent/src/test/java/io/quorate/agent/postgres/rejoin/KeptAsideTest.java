@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What rejoins have kept aside: its summaries, its quota, and what people are told. */
+/** Tests the data that rejoins retain: its summaries, its quota and its reports. */
 class KeptAsideTest {
     private static final long QUOTA = 100_000;
     private static final Timeline SECOND = new Timeline(2);

@@ -8,15 +8,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * An agent that is lost at a boundary, as by kill -9: its thread goes no step further and cleans up nothing, while what it has started
- * lives on. The thread is parked until the tests' JVM ends.
+ * Simulates an agent that crashes at a boundary, as with kill -9. Its thread goes no further and cleans up nothing,
+ * while the processes that it has started keep running. The thread is parked until the test JVM exits.
  */
 public final class LostAgent implements UnfinishedRejoin.Hook {
     private static final long PATIENCE_SECONDS = 60;
 
     private final Boundary boundary;
     private final CountDownLatch reached = new CountDownLatch(1);
-    private volatile String end = "it goes on";
+    private volatile String end = "the operation is still running";
 
     private LostAgent(Boundary boundary) {
         this.boundary = boundary;
@@ -34,14 +34,14 @@ public final class LostAgent implements UnfinishedRejoin.Hook {
         }
     }
 
-    /** Runs the operation in a thread of its own, which ends only if the boundary is not reached. */
+    /** Runs the operation in its own thread, which finishes only if the boundary is not reached. */
     void run(Supplier<ActionResult<?>> operation) {
         Thread thread = new Thread(() -> end = String.valueOf(operation.get()), "lost-agent-at-" + boundary);
         thread.setDaemon(true);
         thread.start();
     }
 
-    /** Up to a minute. */
+    /** Waits up to a minute for the boundary to be reached. */
     void awaitLost() throws InterruptedException {
         if (!reached.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError(

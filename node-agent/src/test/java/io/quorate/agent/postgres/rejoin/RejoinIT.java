@@ -28,14 +28,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How a node that was left behind comes back: by rewind or by clone, and never half-way. */
+/**
+ * Tests how a diverged or outdated node rejoins by rewind or clone, and that it never runs on a partially copied data
+ * directory.
+ */
 class RejoinIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
-    /** Less than a fresh data directory, more than what is asked before the copy begins. */
+    /** A byte limit that is smaller than a new data directory, but larger than the traffic before the copy starts. */
     private static final long HALF_A_CLONE = 5 << 20;
 
-    /** Less than one WAL segment, more than the list of the files. */
+    /** A byte limit that is smaller than one WAL segment, but larger than the file list. */
     private static final long HALF_A_REWIND = 2 << 20;
 
     private static final Duration UNTIL_STALLED = Duration.ofSeconds(15);
@@ -145,7 +148,7 @@ class RejoinIT {
         a.done(a.server().startFenced(LIMIT));
     }
 
-    /** As at the root of a volume: {@code lost+found} is for nobody but root. */
+    /** Simulates a directory at the root of a volume, where only root can read {@code lost+found}. */
     @Test
     void a_rewind_that_fails_before_it_changes_anything_leaves_the_directory_as_it_was() throws IOException {
         divergeByCrash();
@@ -198,7 +201,7 @@ class RejoinIT {
         assertThat(b.server().endAtOnce(LIMIT)).isTrue();
 
         boolean hasStalled = false;
-        // On a busy machine half a clone takes longer than on one at rest.
+        // Retry with longer timeouts, because half a clone takes longer on a busy machine.
         for (Duration time = Duration.ofSeconds(4); !hasStalled; time = time.multipliedBy(2)) {
             assertThat(time).isLessThan(LIMIT);
             try (StallingRelay relay = new StallingRelay(a.settings().port(), HALF_A_CLONE)) {
@@ -219,7 +222,7 @@ class RejoinIT {
         divergeByCrash();
 
         boolean hasStalled = false;
-        // On a busy machine it takes longer until pg_rewind has begun.
+        // Retry with longer timeouts, because pg_rewind takes longer to start on a busy machine.
         for (Duration time = UNTIL_STALLED; !hasStalled; time = time.multipliedBy(2)) {
             assertThat(time).isLessThanOrEqualTo(LIMIT);
             try (StallingRelay relay = new StallingRelay(b.settings().port(), HALF_A_REWIND)) {
@@ -303,7 +306,7 @@ class RejoinIT {
         assertThat(b.server().problems()).anyMatch(problem -> problem.contains("max_connections=150"));
     }
 
-    /** Both write: a alone, before it crashes; b after its promotion. */
+    /** Makes the two nodes diverge: a writes unreplicated WAL and crashes, and b writes after its promotion. */
     private void divergeByCrash() {
         b.done(b.server().cutReceiver(new Epoch(2), LIMIT));
         a.execute("INSERT INTO kept VALUES (1)");

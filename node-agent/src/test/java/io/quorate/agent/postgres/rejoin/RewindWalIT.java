@@ -24,13 +24,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Rewinds node a, the former primary, while WAL is being recycled on both nodes and while its source, node b, fails. */
+/** Tests rewinding node a, the former primary, while both nodes recycle WAL and while the source, node b, fails. */
 class RewindWalIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String CONTENT = "SELECT count(*) || ' ' || sum(id) || ' ' || sum(version) FROM accounts";
     private static final String CURRENT_SEGMENT = "SELECT pg_walfile_name(pg_current_wal_insert_lsn())";
 
-    /** Lets pg_rewind copy the relation files, and stops it in the middle of the WAL. */
+    /** A byte limit that lets pg_rewind copy the relation files, and stalls it in the middle of the WAL. */
     private static final long PART_OF_A_REWIND = 12 << 20;
 
     private TestServers servers;
@@ -71,7 +71,7 @@ class RewindWalIT {
     @Test
     void the_source_supplies_the_common_checkpoint_that_a_checkpoint_after_the_fork_has_recycled() {
         String olderSegment = a.query(CURRENT_SEGMENT).get(0);
-        // The first switch does nothing in the empty segment that the clone has left.
+        // Switch twice, because the first switch does nothing in the empty segment that the clone has left.
         switchSegments(a, 2);
         a.execute("CHECKPOINT");
         String checkpointSegment = a.query("SELECT pg_walfile_name(checkpoint_lsn) FROM pg_control_checkpoint()")
@@ -114,7 +114,7 @@ class RewindWalIT {
         switchSegments(b, 1);
         LocalPostgresServer server = a.restartAgent(boundary -> {
             if (boundary == Boundary.PROGRAM_ENDED) {
-                // As pg_rewind does with a segment that the source recycles before it is copied.
+                // Delete the copy, as pg_rewind does when the source recycles a segment before it is copied.
                 File copy = a.dataFile("pg_wal/" + lost).toFile();
                 assertThat(copy.delete()).isTrue();
                 removeWalOfSource();
@@ -218,7 +218,10 @@ class RewindWalIT {
                 .isTrue();
     }
 
-    /** Lets a checkpoint that is caused by max_wal_size spread over the following segments. Returns the segment of its redo position. */
+    /**
+     * Triggers a checkpoint through max_wal_size that spreads over several segments, and returns the segment of its
+     * redo position.
+     */
     private String checkpointAcrossSegments() {
         a.execute("ALTER SYSTEM SET max_wal_size = '96MB'");
         a.execute("SELECT pg_reload_conf()");
@@ -239,7 +242,7 @@ class RewindWalIT {
         return a.query("SELECT redo_wal_file FROM pg_control_checkpoint()").get(0);
     }
 
-    /** Makes a write alone, after b has replayed everything before. */
+    /** Writes on node a without replicating to b, after b has replayed all earlier WAL. */
     private void diverge() {
         a.execute("INSERT INTO accounts VALUES (0, 0)");
         servers.await(() -> b.query(CONTENT).equals(a.query(CONTENT)), () -> "b has all rows");

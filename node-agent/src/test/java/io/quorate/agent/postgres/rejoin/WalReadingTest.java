@@ -13,7 +13,7 @@ class WalReadingTest {
     private static final RelationNames NAMES = new RelationNames(
             Map.of(ORDERS, "app.public.orders", RelationFile.parse("1663/5/16390"), "app.public.orders"));
 
-    /** Printed by pg_waldump of PostgreSQL 15, but for the last record, which is of 17. */
+    /** Output of pg_waldump from PostgreSQL 15, except for the last record, which is from PostgreSQL 17. */
     private static final String PRINTED = """
             first record is after 0/1500000, at 0/1500790, skipping over 1936 bytes
             rmgr: Standby     len (rec/tot):     42/    42, tx:        724, lsn: 0/015007B0, prev 0/01500790, desc: LOCK xid 724 db 5 rel 16384

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class NodeRolesTest {
     private static final int PASSWORD = 4;
 
-    /** As the query answers where everything is right. */
+    /** The query result when the roles need no repair. */
     private static final List<@Nullable String> RIGHT =
             Arrays.asList("t", "t", "f", "f", "stored", null, "t", "t", null, "t", "t", "f");
 

@@ -24,7 +24,7 @@ class ScramVerifierTest {
         assertThat(ScramVerifier.matches(verifier, "pass wIXrd")).isTrue();
         assertThat(ScramVerifier.matches(verifier, "pass w\u2168rd")).isTrue();
         assertThat(ScramVerifier.matches(ScramVerifier.of("bell\u0007\u2168"), "bell\u0007IX"))
-                .as("what no rule allows is taken as it is")
+                .as("a password with prohibited characters is used without normalization")
                 .isFalse();
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Slots that PostgreSQL has invalidated, because they held more WAL back than they may. */
+/** Tests replication slots that PostgreSQL has invalidated because they retained more WAL than allowed. */
 class LostSlotsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String STATUS =

@@ -29,10 +29,10 @@ import org.postgresql.PGConnection;
 import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
 
-/** Slots that are the same on all nodes, on real servers: a is primary, b its standby. */
+/** Tests permanent replication slots on real servers. Node a is the primary, and b is its standby. */
 class PermanentSlotsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
-    /** Not the one that the agents connect to. */
+    /** A database other than the one that the agents connect to. */
     private static final String APP = "appdb";
 
     private static final List<PermanentSlot> SLOTS =
@@ -74,7 +74,7 @@ class PermanentSlotsIT {
         servers.close();
     }
 
-    /** What is not possible now is tried again, as the agent does it. */
+    /** Synchronizes the slots on b, and retries after a failure as the agent does. */
     private List<String> keepOnB(SettingsVersion version, Optional<Upstream> primary) {
         List<String> events = new ArrayList<>();
         List<IOException> obstacles = new ArrayList<>();
@@ -88,7 +88,7 @@ class PermanentSlotsIT {
                         return false;
                     }
                 },
-                () -> "the slots of node-b are looked after: " + obstacles);
+                () -> "the slots of node-b are synchronized: " + obstacles);
         return events;
     }
 
@@ -103,12 +103,13 @@ class PermanentSlotsIT {
     private void awaitSound() {
         servers.await(
                 () -> {
-                    // Its consumer goes on: a copy has what comes after it was made.
+                    // Advance the slot as its consumer would, because a slot's copy covers only WAL written after the
+                    // copy was created.
                     a.query("SELECT end_lsn::text FROM pg_replication_slot_advance('backup', pg_current_wal_lsn())");
                     assertThat(keepOnB(VERSION, Optional.of(a.asUpstream()))).isEmpty();
                     return marksOfB().equals(". 2\nbackup 3\nchanges 3\n");
                 },
-                () -> "the copies are sound: " + marksOfB() + b.server().problems());
+                () -> "the slot copies are valid: " + marksOfB() + b.server().problems());
     }
 
     private void failOver() {
@@ -130,7 +131,7 @@ class PermanentSlotsIT {
 
         failOver();
         assertThat(b.query("SELECT pg_current_wal_lsn() - '" + end + "' >= 16 * 1024 * 1024"))
-                .as("what only the consumer had is passed")
+                .as("the new primary skips past WAL that only the consumer may have received")
                 .containsExactly("t");
         assertThat(keepOnB(VERSION, Optional.empty())).isEmpty();
         b.executeIn(APP, "INSERT INTO t VALUES (3)");
@@ -164,7 +165,7 @@ class PermanentSlotsIT {
         assertThat(b.queryIn(APP, CHANGES)).anyMatch(change -> change.contains("INSERT: id[integer]:5"));
     }
 
-    /** As a consumer that has this already. */
+    /** Confirms the position like a consumer that has already received the WAL up to it. */
     private void confirm(LogSequenceNumber position) throws SQLException, IOException {
         try (Connection connection = b.connectAsApplication(
                         "&replication=database&preferQueryMode=simple&assumeMinServerVersion=10");
@@ -184,7 +185,10 @@ class PermanentSlotsIT {
         }
     }
 
-    /** The first record that the slot decodes tells of a transaction that goes on: without the snapshot that was saved there some are left out. */
+    /**
+     * The first record that the slot decodes lists a running transaction. Without the snapshot that was saved at that
+     * point, some transactions would be skipped.
+     */
     @Test
     void nothing_is_missing_after_a_failover_when_a_long_transaction_was_under_way() throws SQLException {
         try (ServerSession session = a.openSession()) {
@@ -269,7 +273,7 @@ class PermanentSlotsIT {
 
         assertThat(keepOnB(EARLIER, Optional.empty())).isEmpty();
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots"))
-                .as("a log that is catching up tells the past")
+                .as("an older settings version from Raft log replay drops no slot")
                 .contains("changes");
         assertThat(keepOnB(LATER, Optional.empty())).isEmpty();
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).doesNotContain("changes");

@@ -35,10 +35,13 @@ class SlotFilesTest {
 
         assertThat(slots.names()).containsExactly("barman", "quorate_changes");
         assertThat(data.resolve("pg_replslot/quorate_node_b.tmp")).isDirectory();
-        assertThat(slots.dropNodes()).as("after one that was broken off").isEmpty();
+        assertThat(slots.dropNodes()).as("after an interrupted drop").isEmpty();
     }
 
-    /** As slot.c lays it out: 16 bytes, the name in 64, the database. */
+    /**
+     * Writes a slot's state file in the layout of slot.c: 16 header bytes, 64 bytes for the name, and then the database
+     * OID.
+     */
     private void make(String name, int database) throws IOException {
         Path slot = Files.createDirectory(data.resolve("pg_replslot").resolve(name));
         Files.write(

@@ -13,13 +13,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Segments of 1 MiB: number 4 begins at 0/400000. */
+/** Uses segments of 1 MiB, so segment 4 begins at 0/400000. */
 class PartialSegmentTest {
     private static final int SEGMENT = 1 << 20;
     private static final int PAGE = 8192;
     private static final int NUMBER = 4;
     private static final int FORK_PAGE = 10;
-    /** In the eleventh page. */
+    /** The fork position, which is in the eleventh page. */
     private static final long FORK = NUMBER * SEGMENT + FORK_PAGE * PAGE + 40;
 
     @TempDir

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Wherever an agent is lost during an upgrade: the next start uses the data that the log names, whole. */
+/**
+ * Tests that after an agent crash at any point of an upgrade, the next start uses the complete data directory whose
+ * system identifier is recorded in the Raft log.
+ */
 class UpgradePlacesTest {
     private static final long OLD = 15_000;
     private static final long NEW = -18_000;
@@ -128,7 +131,7 @@ class UpgradePlacesTest {
         assertThat(kept()).isEmpty();
     }
 
-    /** It has the cluster's identifier, too. */
+    /** The restored backup has the same system identifier as the cluster. */
     @Test
     void a_backup_whose_recovery_was_broken_off_never_takes_the_place() throws Exception {
         system(on.files().upgrading(), "14", OLD);
@@ -205,7 +208,7 @@ class UpgradePlacesTest {
     @Test
     void the_new_data_make_room_before_anything_is_written_for_the_old_ones() throws Exception {
         upgradeTo18();
-        // The incarnation cannot be written, as on a full volume.
+        // Make writing the incarnation fail, as on a full volume.
         Path inTheWay = Files.createDirectories(on.files().state().resolve("incarnation.next/full"));
 
         assertThatThrownBy(() -> settle(OLD, true)).isInstanceOf(IOException.class);
